@@ -50,7 +50,7 @@ class LoadBalancerTest {
         Path pins = directory.resolve("pins");
         for (int attempt = 0; attempt < 2; attempt++) {
             assertThatThrownBy(() -> LoadBalancer.start(emptyConfig(pins)))
-                    .hasMessageContaining("does not lie in a BPF file system");
+                    .hasMessageContaining("is not in a BPF file system");
         }
         PinLock.acquire(pins).close();
     }

@@ -65,8 +65,8 @@ public final class RefusedCalls {
         Counter counter = Objects.requireNonNull(counters.get(reason));
         counter.count.incrementAndGet();
         if (!reason.logText.isEmpty()) {
-            counter.limiter.write(
-                    suffix -> log.accept("admin API: refused a request of " + caller + " " + reason.logText + suffix));
+            counter.limiter.write(suffix ->
+                    log.accept("admin API: refused a request from " + caller + " " + reason.logText + suffix));
         }
         HttpError error = new HttpError(reason.status, reason.code, message);
         return switch (reason.status) {

@@ -213,7 +213,7 @@ public final class Membership implements AutoCloseable {
         Optional<PeerAddress> removed = roster.forget(node);
         // Stop expecting a peer at the removed node's address, unless another member now uses that address.
         removed.filter(peer -> !roster.isPresent(peer)).ifPresent(search::forget);
-        removed.ifPresent(peer -> LOG.info("cluster: {} at {} is forgotten", nameOf(node), peer));
+        removed.ifPresent(peer -> LOG.info("cluster: removed {} at {} from the node list", nameOf(node), peer));
         return removed.isPresent();
     }
 

@@ -92,7 +92,7 @@ final class PeerSearch {
         if (hasChanged && isolation.isRaised()) {
             isolationWarning(links).ifPresent(message -> LOG.warn("cluster: {}", message));
         } else if (hasChanged && hasPeers) {
-            LOG.info("cluster: this node is not alone any more");
+            LOG.info("cluster: this node is no longer isolated");
         }
         joining(links::isUnavailable, System.nanoTime()); // called for its side effect: it updates the join timers
         return nextMissing(address -> aliases.resolvesToMember(address, System.nanoTime()));
@@ -127,7 +127,7 @@ final class PeerSearch {
                 .map(seed -> seed + " (" + links.failure(seed).orElse("no answer") + ")")
                 .collect(Collectors.joining(", "));
         return isolation.isRaised() && !failures.isEmpty()
-                ? Optional.of("no seed answers: " + failures + "; this node is alone until one does")
+                ? Optional.of("no seed answers: " + failures + "; this node is isolated until one does")
                 : Optional.empty();
     }
 

@@ -36,9 +36,9 @@ final class CheckConnection implements AutoCloseable {
 
     /** The phase of a check, with the error message for a timeout in that phase. */
     enum Phase {
-        CONNECT("no answer to the connection"),
-        TLS_HANDSHAKE("connected, but the TLS handshake did not end"),
-        ANSWER("connected, but no whole answer"),
+        CONNECT("could not connect"),
+        TLS_HANDSHAKE("connected, but the TLS handshake did not complete"),
+        ANSWER("connected, but no complete response"),
         DATAGRAM("no answer");
 
         private final String timeoutMessage;

@@ -211,7 +211,7 @@ public final class DnsResolver implements NameResolver {
             case NoSuchRRSetException _ -> Result.notFound(noRecordText(type));
             case ServerFailedException _ -> Result.failed("the DNS server failed (SERVFAIL)");
             case TimeoutException _, SocketTimeoutException _ -> Result.failed("no DNS server answered in time");
-            case PortUnreachableException _ -> Result.failed("no DNS server listens");
+            case PortUnreachableException _ -> Result.failed("the DNS server's port is unreachable");
             default -> Result.failed("the DNS query failed: " + cause);
         };
     }

@@ -33,7 +33,7 @@ final class FailureClassifier {
         boolean quotesTarget = failure instanceof SendExpect.UnexpectedException;
         if (failure instanceof BindException
                 || !quotesTarget && LOCAL_PROBLEMS.stream().anyMatch(text::contains)) {
-            return new CheckResult.NotMade("this host could not check: " + text);
+            return new CheckResult.NotMade("this host could not run the check: " + text);
         }
         CheckError error = error(failure, text);
         return new CheckResult.Failed(error, elapsed, message(error, text, phase));

@@ -110,7 +110,7 @@ final class HttpHead {
 
     private void fill() throws IOException {
         if (length == MAX_BYTES) {
-            throw new UnexpectedException("the head of the answer is longer than " + MAX_BYTES + " bytes");
+            throw new UnexpectedException("the response headers are longer than " + MAX_BYTES + " bytes");
         }
         int read = in.read(bytes, length, MAX_BYTES - length);
         if (read < 0) {

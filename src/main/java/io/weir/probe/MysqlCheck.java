@@ -69,7 +69,7 @@ record MysqlCheck() implements Check {
             if (options.user().isPresent() || DENIED.stream().noneMatch(reply::startsWith)) {
                 throw failure(reply);
             }
-            return connection.passed("MySQL takes connections");
+            return connection.passed("MySQL accepts connections");
         }
         CheckResult result = connection.passed("logged in to MySQL");
         if (options.role().isPresent()) {

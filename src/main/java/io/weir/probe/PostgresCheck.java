@@ -39,7 +39,7 @@ record PostgresCheck() implements Check {
         if (reply.equals(AUTHENTICATION_OK)) {
             reply = receive(session, "EZ");
         }
-        CheckResult result = connection.passed("PostgreSQL takes connections");
+        CheckResult result = connection.passed("PostgreSQL accepts connections");
         if (!reply.startsWith("Z")) {
             boolean isDenied =
                     reply.startsWith("R") || DENIED.matcher(field(reply, 'C')).matches();

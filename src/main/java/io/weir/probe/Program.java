@@ -37,7 +37,7 @@ public final class Program {
         }
 
         public String text() {
-            return (exitCode.isPresent() ? "exit code " + exitCode.getAsInt() : "it did not end in time")
+            return (exitCode.isPresent() ? "exit code " + exitCode.getAsInt() : "timed out")
                     + (output.isEmpty() ? "" : ": " + output);
         }
     }

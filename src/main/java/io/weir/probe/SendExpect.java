@@ -105,7 +105,7 @@ final class SendExpect {
             Matcher matcher = pattern.matcher(new ExpiringText(received.toString(), hasExpired));
             return matcher.find() ? Optional.of(matcher.toMatchResult()) : Optional.empty();
         } catch (CancellationException | StackOverflowError e) {
-            throw new UnexpectedException("the search for the expected pattern did not end: write a simpler one");
+            throw new UnexpectedException("the search for the expected pattern was aborted: simplify the pattern");
         }
     }
 

@@ -29,7 +29,7 @@ record UdpCheck() implements Check {
             if (!connection.hasExpired()) {
                 throw e;
             }
-            return connection.passed("no refusal");
+            return connection.passed("no reply, and no ICMP error");
         }
     }
 }

@@ -26,7 +26,11 @@ public final class CannedConfigurations implements ManagedNode.Configurations, R
     private static final List<Change> CHANGES =
             List.of(new Change("proxies[web].listen.port", Optional.of("80"), Optional.of("81"), false));
     private static final Result RESULT = new Result(
-            "revision 2 is active on 2 nodes", FIRST_REVISION.id(), CHANGES, List.of("web: listens elsewhere"), true);
+            "revision 2 is active on 2 nodes",
+            FIRST_REVISION.id(),
+            CHANGES,
+            List.of("web: the listener changes"),
+            true);
 
     private final Supplier<Desired> runningConfig;
     public volatile Desired changedConfig;

@@ -26,8 +26,8 @@ class RefusedCallsTest {
         assertThat(refusedCalls.counts()).containsEntry("wrong_key", 1000L);
         assertThat(log)
                 .containsExactly(
-                        "admin API: refused a request of 203.0.113.7 with a wrong key",
-                        "admin API: refused a request of 203.0.113.7 with a wrong key; 499 more since the last such line");
+                        "admin API: refused a request from 203.0.113.7 with a wrong key",
+                        "admin API: refused a request from 203.0.113.7 with a wrong key; 499 more since the last such line");
     }
 
     @Test
@@ -36,7 +36,7 @@ class RefusedCallsTest {
         refusedCalls.refuse(Reason.FOREIGN_ADDRESS, IpAddress.parse("2001:db8::7"), "denied");
         assertThat(log)
                 .last()
-                .isEqualTo("admin API: refused a request of 2001:db8::7 from another host, without a key");
+                .isEqualTo("admin API: refused a request from 2001:db8::7 from another host, without a key");
     }
 
     @Test

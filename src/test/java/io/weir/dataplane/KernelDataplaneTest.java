@@ -149,7 +149,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     void a_pin_path_is_refused_if_it_is_outside_bpffs_or_contains_files_of_another_program() throws Exception {
         assertThatThrownBy(() -> open(settings.withPinPath(Path.of("/tmp/weir-pins"))))
                 .isInstanceOf(DataplaneException.class)
-                .hasMessageContaining("does not lie in a BPF file system");
+                .hasMessageContaining("is not in a BPF file system");
         Files.createDirectories(pinPath.resolve("somebody"));
         try {
             assertThatThrownBy(() -> open(settings))

@@ -33,7 +33,7 @@ public final class ClusterExample {
     public static void declare(LoadBalancer lb, String proxy, Endpoint target, boolean healthy) {
         lb.cluster()
                 .broadcast(
-                        new Decision.Checked(new ProxyTarget(proxy, target), healthy, healthy ? "" : "said by hand"));
+                        new Decision.Checked(new ProxyTarget(proxy, target), healthy, healthy ? "" : "set manually"));
     }
 
     /** Waits for the next change in cluster membership, such as a peer joining or leaving. */

@@ -109,7 +109,7 @@ class BadStartTest {
         Program.Exit result =
                 weir.start(List.of(), "run", "-c", config.toString()).awaitExit();
 
-        assertRefused(result, 1, nonBpfPath + " does not lie in a BPF file system");
+        assertRefused(result, 1, nonBpfPath + " is not in a BPF file system");
         assertThat(nonBpfPath).doesNotExist();
         assertHostUnchanged();
     }

@@ -171,7 +171,7 @@ class ClusterLabTest {
                             .contains("\"ready\":true"));
         }
         assertThat(api(1).post("cluster/sync", "").path("message").asText())
-                .isEqualTo("facts and connections compared: in sync with lb-2");
+                .isEqualTo("target state and connections: in sync with lb-2");
     }
 
     private static void awaitPeer(int number) {

@@ -64,8 +64,8 @@ class DnsTest {
             resolver.awaitLine(line -> line.startsWith("resolved web.site.test [10.0.0.1, "));
 
             server.stop();
-            resolver.awaitLine(line ->
-                    line.equals("failed web.site.test [10.0.0.1, 10.0.0.2, 2001:db8::1] no DNS server listens"));
+            resolver.awaitLine(line -> line.equals(
+                    "failed web.site.test [10.0.0.1, 10.0.0.2, 2001:db8::1] the DNS server's port is unreachable"));
             server = Dnsmasq.serve(node, "10.0.0.3 web.site.test\n");
             resolver.awaitLine(line -> line.equals("resolved web.site.test [10.0.0.3]"));
             server.stop();

@@ -69,7 +69,8 @@ class RevisionsTest {
         try (EchoClient existing = EchoClient.tcp(client, "192.0.2.2", 80)) {
             assertThat(existing.requestDetails().server()).isEqualTo("web1");
             assertThat(weir(2, "target", "add", "web", "192.0.2.22:80"))
-                    .contains("web: 50 % of new connections go elsewhere", "revision 2 is active on 2 nodes");
+                    .contains(
+                            "web: 50 % of new connections go to a different target", "revision 2 is active on 2 nodes");
             String text = weir(1, "history", "current");
             assertThat(text).contains("; the first server").doesNotContain(":cluster");
             String file =

@@ -103,7 +103,7 @@ class DatabaseChecksTest {
         })) {
             CheckResult result = run(server.endpoint(), ":type :mysql " + options);
             assertThat(result).isInstanceOf(passes ? CheckResult.Passed.class : CheckResult.Failed.class);
-            assertThat(result.message()).isEqualTo(passes ? "MySQL takes connections" : "MySQL: error " + error);
+            assertThat(result.message()).isEqualTo(passes ? "MySQL accepts connections" : "MySQL: error " + error);
             assertThat(String.join(" ", lengths)).isEqualTo(replyLengths);
         }
     }
@@ -144,12 +144,12 @@ class DatabaseChecksTest {
      */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            ''                         | N | 01000 | true  | PostgreSQL takes connections
+            ''                         | N | 01000 | true  | PostgreSQL accepts connections
             :user "app" :role :primary | N | 01000 | true  | it is the primary
             :user "app" :role :replica | N | 01000 | false | it is the primary
-            ''                         | E | 28000 | true  | PostgreSQL takes connections
-            ''                         | E | 3D000 | true  | PostgreSQL takes connections
-            ''                         | E | 42501 | true  | PostgreSQL takes connections
+            ''                         | E | 28000 | true  | PostgreSQL accepts connections
+            ''                         | E | 3D000 | true  | PostgreSQL accepts connections
+            ''                         | E | 42501 | true  | PostgreSQL accepts connections
             :user "app" :role :primary | E | 42501 | false | PostgreSQL: state 42501
             ''                         | E | 53300 | false | PostgreSQL: state 53300
             ''                         | E | 57P03 | false | PostgreSQL: state 57P03

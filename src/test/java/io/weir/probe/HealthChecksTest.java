@@ -82,10 +82,7 @@ class HealthChecksTest {
         try (ServerSocket full = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
             List<Socket> queued = fillBacklog(full);
             Endpoint endpoint = Endpoint.of("127.0.0.1", full.getLocalPort());
-            assertFailed(
-                    checks.tcp(endpoint, SHORT_TIMEOUT),
-                    CheckError.TIMEOUT,
-                    "no answer to the connection within 200 ms");
+            assertFailed(checks.tcp(endpoint, SHORT_TIMEOUT), CheckError.TIMEOUT, "could not connect within 200 ms");
             for (Socket socket : queued) {
                 socket.close();
             }
@@ -145,7 +142,7 @@ class HealthChecksTest {
                         "oversized headers",
                         responding("HTTP/1.1 200 OK\r\n" + "X: y\r\n".repeat(5_000)),
                         Optional.of(CheckError.BAD_RESPONSE),
-                        "the head of the answer is longer than 16384 bytes"),
+                        "the response headers are longer than 16384 bytes"),
                 Arguments.of(
                         "truncated headers",
                         responding("HTTP/1.1 200 OK\r\nX: "),
@@ -184,7 +181,7 @@ class HealthChecksTest {
             assertFailed(
                     checks.http(server.endpoint(), "/", SHORT_TIMEOUT, List.of(200)),
                     CheckError.TIMEOUT,
-                    "connected, but no whole answer within 200 ms");
+                    "connected, but no complete response within 200 ms");
         }
     }
 
@@ -201,7 +198,7 @@ class HealthChecksTest {
             assertFailed(
                     checks.http(server.endpoint(), "/", SHORT_TIMEOUT, List.of(200)),
                     CheckError.TIMEOUT,
-                    "connected, but no whole answer within 200 ms");
+                    "connected, but no complete response within 200 ms");
         }
     }
 
@@ -323,7 +320,7 @@ class HealthChecksTest {
             assertFailed(
                     checks.https(hanging.endpoint(), "/", SHORT_TIMEOUT, List.of(200)),
                     CheckError.TIMEOUT,
-                    "connected, but the TLS handshake did not end within 200 ms");
+                    "connected, but the TLS handshake did not complete within 200 ms");
             assertThat(errorOf(checks.https(plain.endpoint(), "/", SHORT_TIMEOUT, List.of(200))))
                     .isIn(CheckError.TLS_FAILED, CheckError.TIMEOUT);
         }

@@ -48,7 +48,7 @@ class HealthProberLoopbackTest {
             hangs.set(true);
             assertThat(reported.poll(30, TimeUnit.SECONDS)).isEqualTo(Status.UNHEALTHY);
             assertThat(prober.standings().get(target).last().orElseThrow().message())
-                    .startsWith("connected, but no whole answer within");
+                    .startsWith("connected, but no complete response within");
             hangs.set(false);
             assertThat(reported.poll(30, TimeUnit.SECONDS)).isEqualTo(Status.HEALTHY);
         }

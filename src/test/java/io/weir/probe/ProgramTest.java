@@ -41,6 +41,6 @@ class ProgramTest {
     void the_timeout_message_includes_an_unfinished_line_of_output() throws Exception {
         String awaitRead = "while read -t 0 </proc/$$/fd/1; do sleep 0.01; done";
         assertThat(run("printf connecting; " + awaitRead + "; touch stop; sleep 60"))
-                .isEqualTo("it did not end in time: connecting");
+                .isEqualTo("timed out: connecting");
     }
 }

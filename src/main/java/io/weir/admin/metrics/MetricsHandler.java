@@ -50,7 +50,7 @@ final class MetricsHandler extends Handler.Abstract {
             write(response, HttpStatus.NOT_FOUND_404, "the metrics are at " + path, callback);
         } else if (!HttpMethod.HEAD.is(request.getMethod()) && !HttpMethod.GET.is(request.getMethod())) {
             response.getHeaders().put(HttpHeader.ALLOW, "GET, HEAD");
-            write(response, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET and HEAD", callback);
+            write(response, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET and HEAD are allowed", callback);
         } else {
             Format format = Format.of(request.getHeaders().get(HttpHeader.ACCEPT));
             try {

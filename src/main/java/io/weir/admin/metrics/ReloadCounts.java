@@ -42,7 +42,7 @@ public final class ReloadCounts {
     /** @param reasons at least one error message */
     public synchronized void failed(Result result, List<String> reasons) {
         counts.merge(result, 1L, Long::sum);
-        failure = Optional.of("the last reload failed, so the previous configuration stays in force: "
+        failure = Optional.of("the last reload failed, so the previous configuration stays in effect: "
                 + reasons.getFirst().lines().findFirst().orElse("")
                 + (reasons.size() > 1 ? " (and " + (reasons.size() - 1) + " more in the log)" : "")
                 + (result == Result.REFUSED ? "; correct the file" : "; remove the cause") + ", then 'weir reload'");

@@ -57,7 +57,7 @@ final class RequestSchemas {
         JsonNode code = healthCheckSchema("expected-codes").requiredAt("/items/oneOf/0");
         keys.put("expected-codes", type("array", "items", code, "minItems", 1, "default", defaults.expectedCodes()));
         for (String name : List.of("interval-ms", "healthy-threshold", "unhealthy-threshold")) {
-            keys.put(name, healthCheckSchema(name).put("description", "Not needed for one check"));
+            keys.put(name, healthCheckSchema(name).put("description", "Not needed for a one-off check"));
         }
         return object(keys, List.of("target"));
     }

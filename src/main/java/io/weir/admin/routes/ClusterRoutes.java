@@ -98,7 +98,7 @@ public record ClusterRoutes(ManagedNode node) {
         String proxy = fields.requiredText("proxy", "write the name of a proxy");
         String text = fields.requiredText("target", "write " + TargetRoutes.TARGET);
         String fact = fields.oneOf("fact", FACTS);
-        String reason = fields.text("why", "write a string").orElse("said by hand");
+        String reason = fields.text("why", "write a string").orElse("set manually");
         Optional<Duration> timeout = TargetRoutes.drainTimeout(fields);
         fields.close();
         node.proxy(proxy);
@@ -133,12 +133,12 @@ public record ClusterRoutes(ManagedNode node) {
         }
         addPeers(parts, "in sync with ", result.agreed());
         addPeers(parts, "not in sync after " + SyncResult.PATIENCE.toSeconds() + " s with ", result.behind());
-        addPeers(parts, "gone meanwhile: ", result.gone());
+        addPeers(parts, "left or died during the sync: ", result.gone());
         Set<NodeId> diedEarlier = new HashSet<>(dead);
         diedEarlier.removeAll(result.gone());
         addPeers(parts, "dead: ", diedEarlier);
         return new Done(
-                result.isComplete() && dead.isEmpty(), "facts and connections compared: " + String.join("; ", parts));
+                result.isComplete() && dead.isEmpty(), "target state and connections: " + String.join("; ", parts));
     }
 
     private void addPeers(List<String> parts, String prefix, Set<NodeId> peers) {

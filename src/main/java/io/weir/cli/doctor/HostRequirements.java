@@ -103,7 +103,7 @@ public final class HostRequirements {
         List<String> missing = new ArrayList<>();
         if (!Pins.wouldBeInBpfFileSystem(settings.pinPath())) {
             missing.add("the pin path " + settings.pinPath()
-                    + " does not lie in a BPF file system: mount one with 'mount -t bpf bpf /sys/fs/bpf'");
+                    + " is not in a BPF file system: mount one with 'mount -t bpf bpf /sys/fs/bpf'");
         }
         ListeningAddress.of(settings.control()).stream()
                 .filter(listening -> !listening.isBindable())

@@ -91,7 +91,7 @@ record Dialer(IpAddress bind, LinkContext context) {
             case MEMBER_ELSEWHERE ->
                 throw new DeclinedLinkException("the address belongs to " + peer + ", which is already a member");
             case WRONG_NODE -> {
-                String description = peer + ", which answered a call to " + nameOf(dialed) + ",";
+                String description = peer + ", which accepted a connection meant for " + nameOf(dialed) + ",";
                 context.refusals().add(LinkRefusal.WRONG_NODE, description);
                 throw new RefusedLinkException(LinkRefusal.WRONG_NODE);
             }

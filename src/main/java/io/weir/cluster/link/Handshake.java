@@ -107,7 +107,7 @@ record Handshake(
         writer.send(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, self.bytes()));
         Optional<EncryptedFrame> frame = reader.next(MAX_IDENTITY_BYTES);
         if (frame.isEmpty() && hello.version() > Hello.V1) { // the caller authenticated, and then hung up
-            throw new DeclinedLinkException("the caller wanted another node");
+            throw new DeclinedLinkException("the peer expected another node");
         }
         return new Session(hello.kind(), identity(frame), reply.keyId(), keys.forwardSecret(), reader, writer);
     }

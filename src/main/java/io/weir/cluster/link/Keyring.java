@@ -60,7 +60,7 @@ public final class Keyring {
             }
             return parse(origin, SavedText.decodeOrLatin1(Files.readAllBytes(file)));
         } catch (NoSuchFileException e) {
-            throw new IllegalStateException(origin + " does not exist: create it, one key a line; " + KEY_FORMAT, e);
+            throw new IllegalStateException(origin + " does not exist: create it, one key per line; " + KEY_FORMAT, e);
         } catch (AccessDeniedException e) {
             throw new IllegalStateException(origin + " " + KeyFile.NOT_READABLE, e);
         } catch (IOException e) {

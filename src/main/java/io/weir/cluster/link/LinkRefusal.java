@@ -16,11 +16,11 @@ public enum LinkRefusal {
     UNKNOWN_VERSION("uses an unknown protocol version"),
     NO_FORWARD_SECRECY(
             "does not support forward secrecy", "upgrade it, or set :require-forward-secrecy false until then"),
-    WRONG_NODE("is not the node that was called", "check for a duplicate IP address or a redirected connection"),
+    WRONG_NODE("is not the expected node", "check for a duplicate IP address or a redirected connection"),
     UNWANTED("has the same name as a live node"),
     TIMED_OUT("did not finish the handshake in time"),
     /** The connection was closed during its handshake, to make space for newer connections. */
-    CROWDED("was still in its handshake when too many other callers arrived");
+    CROWDED("was still in its handshake when too many other connections arrived");
 
     private final String message;
     private final String advice;

@@ -39,8 +39,8 @@ public final class Effects {
         List<String> lines = new ArrayList<>();
         for (Proxy old : before.proxies()) {
             Proxy next = changed.remove(old.name());
-            List<String> parts =
-                    new ArrayList<>(next == null ? List.of("takes no more connections") : describeChanges(old, next));
+            List<String> parts = new ArrayList<>(
+                    next == null ? List.of("removed, accepts no new connections") : describeChanges(old, next));
             long count = stranded.getOrDefault(old.name(), 0L);
             if (count > 0 && next != null && next.option(ProxyOption.ON_UNHEALTHY) == OnUnhealthy.RESET) {
                 parts.add(Plural.of(count, "connection") + " to a removed target will be reset");
@@ -51,7 +51,7 @@ public final class Effects {
                 lines.add(old.name() + ": " + String.join("; ", parts));
             }
         }
-        changed.keySet().forEach(name -> lines.add(name + ": is new"));
+        changed.keySet().forEach(name -> lines.add(name + ": new proxy"));
         return lines;
     }
 
@@ -61,7 +61,7 @@ public final class Effects {
         }
         List<String> parts = new ArrayList<>();
         if (!old.listen().equals(changed.listen())) {
-            parts.add("listens elsewhere");
+            parts.add("the listener changes");
         }
         Map<String, Group> before = groups(old);
         Map<String, Group> after = groups(changed);
@@ -74,7 +74,7 @@ public final class Effects {
             if (!from.equals(to) && (usesDiscovery(from) || usesDiscovery(to))) {
                 parts.add("the split of new connections" + route + " changes");
             } else if (percent > 0) {
-                parts.add(percent + " % of new connections" + route + " go elsewhere");
+                parts.add(percent + " % of new connections" + route + " go to a different target");
             }
         }
         return parts;

@@ -71,7 +71,7 @@ public record PinDirectory(Path root) {
     public void requireUsable() {
         if (!Pins.wouldBeInBpfFileSystem(root)) {
             String advice = "mount one (mount -t bpf bpf /sys/fs/bpf) or set :pin-path";
-            throw new DataplaneException("the pin path " + root + " does not lie in a BPF file system: " + advice, 0);
+            throw new DataplaneException("the pin path " + root + " is not in a BPF file system: " + advice, 0);
         }
         KernelErrors.io("cannot use the pin path", () -> OwnFiles.requireSafe(root));
     }

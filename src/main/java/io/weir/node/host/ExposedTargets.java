@@ -97,7 +97,7 @@ record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate
         int omitted = exposed.size() - MAX_LISTED;
         return Finding.warning(caveat + "hosts on " + String.join(", ", ingress) + " reach every port of " + targets
                 + (omitted > 0 ? " and " + omitted + " more" : "")
-                + " past the listeners, because Weir enables IP forwarding: set :protect-targets true, or use the firewall rules in"
+                + " directly, because Weir enables IP forwarding: set :protect-targets true, or use the firewall rules in"
                 + " /usr/share/doc/weir/docs/firewall.md");
     }
 }

@@ -139,7 +139,7 @@ public final class SystemdNotifier implements AutoCloseable {
                 targets.stream().filter(target -> target.weight() == 0).count();
         String summary = Plural.of(snapshot.proxies().size(), "proxy", "proxies") + ", "
                 + Plural.of(targets.size(), "target")
-                + (zeroWeight == 0 ? "" : ", " + zeroWeight + " of them without new connections");
+                + (zeroWeight == 0 ? "" : ", " + zeroWeight + " of them out of rotation");
         return snapshot.unattached()
                 .flatMap(reason -> reason.lines().findFirst()) // omit the verifier's log
                 .map(reason -> summary + "; " + reason)

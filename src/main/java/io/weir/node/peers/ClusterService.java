@@ -267,7 +267,7 @@ public final class ClusterService implements AutoCloseable {
     Optional<String> exclusion() {
         return membership
                 .olderDuplicate()
-                .map(address -> "the node at " + address + " has this node's name and was there before it");
+                .map(address -> "the node at " + address + " has the same name as this node and started first");
     }
 
     private Optional<String> missingState() {

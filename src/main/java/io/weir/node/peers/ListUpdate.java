@@ -98,7 +98,7 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> warnings) {
 
     String summary() {
         if (changed.isEmpty()) {
-            return "the lists in force are stored";
+            return "stored the active client lists";
         }
         return changed.entrySet().stream()
                 .map(list -> list.getKey() + " has "

@@ -280,7 +280,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         outcome.timedOut().forEach(peer -> report.add(peer + " has not answered"));
         outcome.failures().forEach(failure -> report.add("it has failed on " + failure));
         if (revision.confirmSeconds() > 0) {
-            report.add("it is rolled back in " + revision.confirmSeconds() + " s unless 'weir confirm' follows");
+            report.add("it is rolled back in " + revision.confirmSeconds() + " s unless you run 'weir confirm'");
         }
         String message = isDryRun ? nodes + " can run it" : report.toString();
         if (!outcome.failures().isEmpty()) {

@@ -150,7 +150,7 @@ public final class SharedConfiguration {
         return view.history().lost().stream()
                 .findFirst()
                 .filter(_ -> !view.isCatchingUp())
-                .map(lost -> "nodes were changed while they were apart, and the revision of "
+                .map(lost -> "nodes were reconfigured during a cluster split, and the revision of "
                         + lost.origin().node() + " is not active (" + lost.id()
                         + "): see 'weir history', then 'weir confirm' or 'weir rollback'");
     }
@@ -159,7 +159,7 @@ public final class SharedConfiguration {
         return service.secondsLeft()
                 .filter(_ -> !service.view().isCatchingUp())
                 .map(seconds ->
-                        "the newest revision is rolled back in " + seconds + " s, unless 'weir confirm' follows");
+                        "the newest revision is rolled back in " + seconds + " s, unless you run 'weir confirm'");
     }
 
     /**

@@ -210,7 +210,7 @@ public record StoredRevisions(
                 LOG.info("this node has no stored revisions, so the proxies of its file become revision 1");
             } else if (!local.proxies().isEmpty() && !SharedText.isSame(local, desired)) {
                 LOG.info(
-                        "the proxies and common settings of the node's file are not used: revision {} has others, see 'weir history'",
+                        "the proxies and common settings of the node's file are ignored: revision {} overrides them; see 'weir history'",
                         revision.orElseThrow().header().number());
             }
         } catch (IOException e) {

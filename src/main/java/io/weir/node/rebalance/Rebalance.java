@@ -151,8 +151,8 @@ final class Rebalance implements RunningRebalance {
         int missing = unbalanced.stream().mapToInt(TargetPool::missingClients).sum();
         String cause = missing > 0
                 ? Plural.of(missing, "client") + " did not reconnect to this node in time"
-                : "that needs more resets than planned, so run the command again";
-        return end(RebalanceStatus.INCOMPLETE, "the shares were not reached: " + cause);
+                : "more resets are needed than planned; run the command again";
+        return end(RebalanceStatus.INCOMPLETE, "the connections are still unbalanced: " + cause);
     }
 
     @Override

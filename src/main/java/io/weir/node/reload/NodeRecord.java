@@ -52,7 +52,8 @@ public final class NodeRecord {
             throw new UncheckedIOException(impossible);
         }
         lineFile(pathFor(ReloadRecord.of(node.pinPath())))
-                .tryWrite(text.toString().lines().toList(), "commands cannot find this node by its file");
+                .tryWrite(
+                        text.toString().lines().toList(), "commands cannot find this node from its configuration file");
     }
 
     private static LineFile lineFile(Path path) {

@@ -71,7 +71,7 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
                         Duration timeout = desired.settings().control().drains().timeout();
                         state.drains().put(target, Drain.start(new Drain.Event.Start(timeout, 0), now));
                         LOG.warn(
-                                "target {} got no connections from the earlier version, which did not record the reason. It stays drained on this node: 'weir undrain {}' gives it its weight back",
+                                "target {} got no connections from the earlier version, which did not record the reason. It stays drained on this node: 'weir undrain {}' restores its weight",
                                 target,
                                 target.endpoint());
                     }

@@ -151,7 +151,7 @@ final class NotifyFifo implements AutoCloseable {
                 ? "this user may not open it, probably because keepalived created it: chown " + user + " " + path
                         + ", and for its next start name that user after the path in vrrp_notify_fifo"
                 : e.getMessage();
-        error = Optional.of("cannot listen to keepalived at " + path + ": " + cause);
+        error = Optional.of("cannot read keepalived's notify FIFO " + path + ": " + cause);
     }
 
     Optional<String> error() {

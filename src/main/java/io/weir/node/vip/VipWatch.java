@@ -132,7 +132,7 @@ public final class VipWatch implements AutoCloseable {
             }
             try {
                 Optional<Map<String, Told>> found = inference.roles(file);
-                missingReports = found.map(_ -> "keepalived runs and reports nothing at " + file
+                missingReports = found.map(_ -> "keepalived is running but writes nothing to " + file
                         + ": check that its vrrp_notify_fifo is that path, then systemctl restart keepalived");
                 Map<String, Told> inferred = new TreeMap<>(found.orElse(Map.of()));
                 roles.keySet().forEach(instance -> inferred.putIfAbsent(instance, Told.STOP));

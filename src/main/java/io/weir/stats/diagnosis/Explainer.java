@@ -70,7 +70,7 @@ final class Explainer {
     static @Nullable String describeRefusal(Reason reason) {
         return switch (reason) {
             case NOT_SERVICE ->
-                "no listener has this address, port and protocol, so the packet goes to this host's own programs; compare the proxies' :listen";
+                "no listener has this address, port and protocol, so the packet goes to this host's network stack; compare the proxies' :listen";
             case DENIED -> "the client is denied, and gets no reply";
             case NO_TARGET -> "no target of the group takes new connections";
             case NO_TARGET_OF_FAMILY ->
@@ -277,7 +277,7 @@ final class Explainer {
         String hop = prediction
                 .hop()
                 .map(next -> next.address() + " by " + next.interfaceName())
-                .orElse("by the kernel");
+                .orElse("routed by the kernel");
         String refusal = describeRefusal(reason);
         if (refusal != null) {
             addStep("next hop", hop);
@@ -326,7 +326,7 @@ final class Explainer {
         return switch (prediction.choice()) {
             case HASH -> "by the hash of addresses and ports";
             case CLIENT -> "by the hash of the client's address";
-            case STORED -> "where this client is stored";
+            case STORED -> "by session persistence";
             case TURN -> "which is next in the round robin" + (isPerDatagram ? "; each datagram advances it" : "");
             case DATAGRAM -> "which gets the next datagram; datagrams are distributed by weight";
             case RECORD -> "which the last connection from this port used";

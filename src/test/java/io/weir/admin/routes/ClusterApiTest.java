@@ -111,10 +111,10 @@ class ClusterApiTest {
         ProxyTarget target = new ProxyTarget("web", Endpoint.of("10.0.0.1", 8080));
         return Stream.of(
                 arguments("\"fact\": \"healthy\"", new Decision.Checked(target, true, "")),
-                arguments("\"fact\": \"unhealthy\"", new Decision.Checked(target, false, "said by hand")),
+                arguments("\"fact\": \"unhealthy\"", new Decision.Checked(target, false, "set manually")),
                 arguments("\"fact\": \"unhealthy\", \"why\": \"disk\"", new Decision.Checked(target, false, "disk")),
                 arguments("\"fact\": \"unchecked\"", new Decision.Unchecked(target)),
-                arguments("\"fact\": \"circuit-open\"", new Decision.Opened(target, true, "said by hand")),
+                arguments("\"fact\": \"circuit-open\"", new Decision.Opened(target, true, "set manually")),
                 arguments("\"fact\": \"circuit-closed\"", new Decision.Closed(target)),
                 arguments("\"fact\": \"drained\"", new Decision.Drained(target, Duration.ofSeconds(30))),
                 arguments(
@@ -140,14 +140,13 @@ class ClusterApiTest {
         fixture.cluster.join();
         JsonNode result = AdminFixture.json(fixture.post("/api/v1/cluster/sync", ""));
         assertThat(result.path("success").asBoolean()).isTrue();
-        assertThat(result.path("message").asText())
-                .isEqualTo("facts and connections compared: in sync with lb-2, lb-3");
+        assertThat(result.path("message").asText()).isEqualTo("target state and connections: in sync with lb-2, lb-3");
 
         fixture.cluster.setLaggingPeers(FakeCluster.THIRD);
         JsonNode timedOutResult = AdminFixture.json(fixture.post("/api/v1/cluster/sync", ""));
         assertThat(timedOutResult.path("success").asBoolean()).isFalse();
         assertThat(timedOutResult.path("message").asText())
-                .isEqualTo("facts and connections compared: in sync with lb-2; not in sync after 20 s with lb-3");
+                .isEqualTo("target state and connections: in sync with lb-2; not in sync after 20 s with lb-3");
     }
 
     @Test
@@ -158,6 +157,6 @@ class ClusterApiTest {
 
         assertThat(result.path("success").asBoolean()).isFalse();
         assertThat(result.path("message").asText())
-                .isEqualTo("facts and connections compared: in sync with lb-2; gone meanwhile: lb-3");
+                .isEqualTo("target state and connections: in sync with lb-2; left or died during the sync: lb-3");
     }
 }

@@ -49,7 +49,7 @@ class ClusterCommandTest extends NodeCommandFixture {
         assertThat(runJson("cluster", "nodes", "--json").at("/lb-2/state").asText())
                 .isEqualTo("alive");
         assertThat(run("cluster", "sync")).isEqualTo(ExitCode.DONE);
-        assertThat(out.toString()).isEqualTo("facts and connections compared: in sync with lb-2, lb-3\n");
+        assertThat(out.toString()).isEqualTo("target state and connections: in sync with lb-2, lb-3\n");
 
         fixture.cluster.setLaggingPeers(FakeCluster.PEER);
         assertThat(run("cluster", "sync")).isEqualTo(ExitCode.FAILED);
@@ -57,18 +57,18 @@ class ClusterCommandTest extends NodeCommandFixture {
         fixture.cluster.setLaggingPeers();
         fixture.cluster.setDeadPeers(FakeCluster.THIRD);
         assertThat(run("cluster", "sync")).isEqualTo(ExitCode.FAILED);
-        assertThat(out.toString()).contains("in sync with lb-2; gone meanwhile: lb-3");
+        assertThat(out.toString()).contains("in sync with lb-2; left or died during the sync: lb-3");
     }
 
     @Test
     void the_sync_command_fails_for_a_dead_peer_but_not_for_a_cleanly_stopped_peer() {
         fixture.cluster.setStatus(FakeCluster.threeNodeStatus(ClusterNode.State.DEAD));
         assertThat(run("cluster", "sync")).isEqualTo(ExitCode.FAILED);
-        assertThat(out.toString()).isEqualTo("facts and connections compared: in sync with lb-2; dead: lb-3\n");
+        assertThat(out.toString()).isEqualTo("target state and connections: in sync with lb-2; dead: lb-3\n");
 
         fixture.cluster.setStatus(FakeCluster.threeNodeStatus(ClusterNode.State.LEFT));
         assertThat(run("cluster", "sync")).isEqualTo(ExitCode.DONE);
-        assertThat(out.toString()).isEqualTo("facts and connections compared: in sync with lb-2\n");
+        assertThat(out.toString()).isEqualTo("target state and connections: in sync with lb-2\n");
     }
 
     @ParameterizedTest

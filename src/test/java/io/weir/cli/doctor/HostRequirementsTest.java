@@ -41,7 +41,7 @@ class HostRequirementsTest {
         assertThat(missingRequirements("\"lo\"", ":pin-path \"" + path + "\""))
                 .singleElement()
                 .asString()
-                .startsWith("the pin path " + path + " does not lie in a BPF file system");
+                .startsWith("the pin path " + path + " is not in a BPF file system");
     }
 
     @Test

@@ -108,7 +108,7 @@ class LinkSecurityTest {
         OutgoingLink misdirectedLink = sender.openPersistent(
                 DialTarget.node(new NodeId("other"), receiverAddress), LinkKind.FLOWS, new OutgoingLink.Listener() {});
         Await.until("the link is refused more than once", () -> sender.refusalCount(LinkRefusal.WRONG_NODE) > 1);
-        assertThat(misdirectedLink.failure()).hasValue("is not the node that was called");
+        assertThat(misdirectedLink.failure()).hasValue("is not the expected node");
         assertThat(misdirectedLink.offer(numberedFrame(2))).isFalse();
         assertThat(validLink.offer(numberedFrame(3))).isTrue();
         assertThat(downCount).hasValue(0);

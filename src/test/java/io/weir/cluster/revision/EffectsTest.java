@@ -30,7 +30,7 @@ class EffectsTest {
     @Test
     void adding_a_third_target_moves_a_third_of_new_connections() {
         assertThat(Effects.between(twoTargets, web("\"10.0.0.1:80\" \"10.0.0.2:80\" \"10.0.0.3:80\""), Map.of()))
-                .containsExactly("web: 33 % of new connections go elsewhere");
+                .containsExactly("web: 33 % of new connections go to a different target");
     }
 
     @Test
@@ -44,15 +44,16 @@ class EffectsTest {
         Desired translated = fullNat("\"[2001:db8::1]:80\"");
 
         assertThat(Effects.between(translated, fullNat("\"[2001:db8::1]:80\" \"[2001:db8::2]:80\""), Map.of()))
-                .containsExactly("web: 50 % of new connections go elsewhere");
+                .containsExactly("web: 50 % of new connections go to a different target");
         assertThat(Effects.between(translated, fullNat("\"[2001:db8::1]:80\" \"10.0.0.1:80\""), Map.of()))
-                .containsExactly("web: 100 % of new connections go elsewhere");
+                .containsExactly("web: 100 % of new connections go to a different target");
     }
 
     @Test
     void the_change_summary_counts_the_connections_that_stay_on_a_removed_target() {
         assertThat(Effects.between(twoTargets, web("\"10.0.0.1:80\""), Map.of("web", 120L)))
-                .containsExactly("web: 50 % of new connections go elsewhere; 120 connections stay on a removed target");
+                .containsExactly(
+                        "web: 50 % of new connections go to a different target; 120 connections stay on a removed target");
     }
 
     @Test

@@ -111,7 +111,7 @@ class CheckResultsTest {
         assertThat(weights()).containsExactly(0, 0);
 
         peerReport(1, true, 1);
-        localResult(2, Status.UNKNOWN, "this host could not check: Too many open files");
+        localResult(2, Status.UNKNOWN, "this host could not run the check: Too many open files");
 
         assertThat(weights()).containsExactly(0, 0);
         assertThat(fixture.engine.state().checks().awaitsFirstCheck(target(1))).isTrue();

@@ -93,8 +93,8 @@ class HookScheduleTest {
 
     @Test
     void a_timeout_of_the_status_hook_is_reported_as_a_failure_at_once() {
-        schedule.recordNoResult("it did not end in time", 0);
-        assertThat(schedule.failure()).contains("'status' fails (it did not end in time)");
+        schedule.recordNoResult("timed out", 0);
+        assertThat(schedule.failure()).contains("'status' fails (timed out)");
         assertThat(runUntil(1)).containsExactly("take 0", "status 1");
         assertThat(schedule.failure()).isEmpty();
     }

@@ -45,7 +45,7 @@ class ExposedTargetsTest {
     void the_warning_lists_the_exposed_targets_and_explains_how_to_protect_them() throws IOException {
         assertThat(warning(EMPTY_RULESET, "eth0", "eth1", "10.0.0.1", "10.0.0.2"))
                 .contains(
-                        "hosts on eth0 reach every port of 10.0.0.1, 10.0.0.2 past the listeners, because Weir"
+                        "hosts on eth0 reach every port of 10.0.0.1, 10.0.0.2 directly, because Weir"
                                 + " enables IP forwarding: set :protect-targets true, or use the firewall rules in /usr/share/doc/weir/docs/firewall.md");
         assertThat(warning(EMPTY_RULESET, "eth0", "eth1", "10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4", "fd00::1"))
                 .hasValueSatisfying(

@@ -74,7 +74,7 @@ class RebalanceTest extends RebalanceFixture {
         openConnections(150, 150, 0);
         RebalanceView result = run(fixture.rebalancer.start("web", 50, 20), 0);
         assertThat(result.reset()).isEqualTo(20);
-        assertThat(result.message()).contains("needs more resets than planned");
+        assertThat(result.message()).contains("more resets are needed than planned");
     }
 
     @Test

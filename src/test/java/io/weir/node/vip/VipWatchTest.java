@@ -170,7 +170,7 @@ class VipWatchTest {
         try (VipWatch watch = startWatch();
                 FileChannel keepalived = openFifo()) {
             awaitRoles(watch, "{clients=master}");
-            assertThat(watch.problem()).get().asString().contains("reports nothing at " + fifo);
+            assertThat(watch.problem()).get().asString().contains("writes nothing to " + fifo);
             assertThat(VipWatch.lastKnown(RuntimeFile.ROLES.at(directory.resolve("record"))))
                     .isEmpty();
 
