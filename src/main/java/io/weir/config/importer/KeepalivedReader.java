@@ -119,7 +119,7 @@ public final class KeepalivedReader {
         if (macros.isPresent()) {
             // Record any error instead of throwing it, so that the import continues.
             include.read(readFiles);
-        } else {
+        } else if (include.words.size() > 1) { // keepalived ignores an include without a file name
             readFiles.run();
         }
         // The included files are inlined below, so comment out the include directive. If macros are not being expanded,
@@ -199,7 +199,9 @@ public final class KeepalivedReader {
         for (int i = 0; i < line.length() && (quote != 0 || "#!".indexOf(line.charAt(i)) < 0); i++) {
             char next = line.charAt(i);
             boolean isBrace = splitsBraces && (next == '{' || next == '}');
-            if (next == quote || (quote == 0 && (next == '"' || next == '\''))) {
+            // A single apostrophe is ordinary text, for example in a password.
+            boolean opensQuote = quote == 0 && (next == '"' || (next == '\'' && line.indexOf(next, i + 1) > 0));
+            if (next == quote || opensQuote) {
                 quote = quote == 0 ? next : 0;
             } else if (next == '\\' && quote != 0 && i + 1 < line.length() && line.charAt(i + 1) == quote) {
                 word.append(line.charAt(++i));
