@@ -40,7 +40,7 @@ class SwitchoverTest extends SwitchoverFixture {
         assertThat(out.toString())
                 .contains(
                         "With advert_int 2, connections pause for about 7.2 s",
-                        "vrrp_script check_disk: it stays",
+                        "vrrp_script check_disk: kept; remove it",
                         "systemctl stop keepalived && systemctl disable --now haproxy && systemctl enable weir");
     }
 

@@ -31,7 +31,7 @@ public final class Flags {
         }
         Kind.PORT.read(new Value(ConfigParts.edn(port), "--port", findings));
         Optional<Endpoint> endpoint = Kind.parsed(Endpoint::parse, "a target is address:port, [address]:port for IPv6")
-                .unicast(Endpoint::address, "a target is one host")
+                .unicast(Endpoint::address, "a target must be a unicast address")
                 .read(new Value(ConfigParts.edn(target), "--target", findings));
         ConfigException.throwIfAny("", findings.errors());
         Listen listen = new Listen(interfaces, port, Optional.empty(), Set.of(Protocol.values()));

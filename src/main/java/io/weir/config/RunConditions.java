@@ -32,7 +32,7 @@ public final class RunConditions {
             if (routes > remaining) {
                 findings.add(
                         "proxies[" + i + "].sni-routes[" + remaining + "]",
-                        "all proxies together can have " + SniRoute.MAX_ROUTES
+                        "all proxies together can have at most " + SniRoute.MAX_ROUTES
                                 + " SNI routes; write fewer, such as one wildcard for many names");
             }
             remaining -= routes;

@@ -40,7 +40,7 @@ public final class NoticeLog {
         long totalLost = notices.lost();
         if (totalLost > reportedLost) {
             LOG.warn(
-                    "{} of targets came too fast to be logged: see 'weir status'",
+                    "log queue full, {} of target state not logged: see 'weir status'",
                     Plural.of(totalLost - reportedLost, "change"));
             reportedLost = totalLost;
         }
@@ -67,7 +67,7 @@ public final class NoticeLog {
             // Weight changes are not logged. Cluster membership is logged elsewhere, in MembershipChanges.
             case Notice.WeightsNotice _, Notice.MemberNotice _ -> new Line(false, "");
             case Notice.VipNotice(var instance, var role, var previous) -> {
-                String text = "VRRP instance " + instance + " is " + role.word() + " here";
+                String text = "VRRP instance " + instance + " is in " + role.word() + " state";
                 yield new Line(role instanceof VipRole.Fault, previous.isEmpty() ? text : text + ", " + previous);
             }
         };
@@ -76,7 +76,8 @@ public final class NoticeLog {
     private static Line drainLine(ProxyTarget target, DrainStatus status) {
         if (status.timeout().isZero() && status.state() == DrainStatus.State.DRAINING) {
             String command = "'weir undrain " + target.endpoint() + "'";
-            return new Line(true, "target " + target + " is replaced by a backup, and stays out until " + command);
+            return new Line(
+                    true, "target " + target + " is replaced by a backup, and stays out of service until " + command);
         }
         String left = status.current() + " of " + Plural.of(status.initial(), "connection") + " left";
         boolean isWarning = status.state() == DrainStatus.State.TIMEOUT;

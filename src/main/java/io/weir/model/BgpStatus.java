@@ -104,7 +104,7 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
                 String text =
                         "the BGP session " + session.name() + " with " + session.neighbor() + " is " + session.state()
                                 + (session.error().isEmpty() ? "" : " (" + session.error() + ")")
-                                + ": see that the router has this host as its neighbour, and that TCP port 179 is open";
+                                + ": check that the router has this host as its neighbour, and that TCP port 179 is open";
                 outages.add(new Outage(Outage.Kind.BGP_DOWN, session.name(), text));
             }
         }

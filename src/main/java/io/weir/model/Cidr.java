@@ -28,7 +28,7 @@ public record Cidr(IpAddress address, int prefixLength) {
         }
         String length = text.substring(slash + 1);
         if (!LENGTH.matcher(length).matches()) {
-            throw new IllegalArgumentException("'" + text + "' is no prefix");
+            throw new IllegalArgumentException("'" + text + "' is not a valid prefix");
         }
         return new Cidr(IpAddress.parse(text.substring(0, slash)), Integer.parseInt(length));
     }

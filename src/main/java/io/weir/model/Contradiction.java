@@ -52,7 +52,7 @@ public sealed interface Contradiction {
         public String text() {
             String zone = target.zone().orElse("");
             return switch (why) {
-                case NEEDS_TC -> target + " is on another interface than its clients";
+                case NEEDS_TC -> target + " is on a different interface than its clients";
                 case REPLIES_MISSED -> target + " answers on " + zone + ", which :reply-interfaces leaves out: add it";
                 case ALIKE ->
                     target + " differs from another target only by its interface, so their replies cannot be"

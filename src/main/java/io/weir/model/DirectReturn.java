@@ -45,7 +45,7 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
         }
         if (proxy.option(ProxyOption.PROXY_PROTOCOL).isPresent()) {
             errors.add(
-                    "in :mode :dsr targets see the client itself, and can get no PROXY header: leave :proxy-protocol out");
+                    "in :mode :dsr targets see the client's address, and Weir cannot add a PROXY header: leave :proxy-protocol out");
         }
         List<IpAddress> sources = proxy.option(ProxyOption.SOURCE_ADDRESSES).orElse(List.of());
         for (IpAddress vip : listen.addresses()) {
@@ -59,7 +59,7 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
                 .filter(target -> target.port() != 0 && !listen.ports().equals(List.of(PortRange.of(target.port()))))
                 .findFirst()
                 .ifPresent(target -> errors.add("in :mode :dsr the port is not translated, but the target "
-                        + target.text() + " has another one than the listener: "
+                        + target.text() + " has a different port than the listener: "
                         + (listen.hasPorts() ? "leave its :port out" : "write :port " + listen.portsText())));
         if (listen.hasPorts() && TargetSource.isUsedBy(proxy)) {
             errors.add(

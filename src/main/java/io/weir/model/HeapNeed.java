@@ -64,7 +64,7 @@ public final class HeapNeed {
         }
 
         public String shortage(long need) {
-            return "the addresses of the targets' names need about " + Math.ceilDiv(need - bytes, 1 << 20)
+            return "the resolved target addresses need about " + Math.ceilDiv(need - bytes, 1 << 20)
                     + " MiB more of heap, and " + Heap.ADVICE;
         }
     }

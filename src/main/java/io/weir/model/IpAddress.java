@@ -55,7 +55,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         try {
             address = of(InetAddress.ofLiteral(text));
         } catch (IllegalArgumentException notLiteral) {
-            throw new IllegalArgumentException("'" + text + "' is no IP address", notLiteral);
+            throw new IllegalArgumentException("'" + text + "' is not an IP address", notLiteral);
         }
         if (address.family == Family.V4) {
             // Refuse ::ffff:a.b.c.d as ambiguous: the JDK treats it as IPv4, but on the wire it is an IPv6 address.
@@ -210,7 +210,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
     }
 
     private static IllegalArgumentException parseError(String text) {
-        return new IllegalArgumentException("'" + text + "' is no IP address");
+        return new IllegalArgumentException("'" + text + "' is not an IP address");
     }
 
     private String ipv6Notation() {

@@ -15,7 +15,7 @@ public final class KeyFile {
 
     /** The error message for an unreadable key file. Callers put the file's name in front of it. */
     public static final String NOT_READABLE =
-            "may not be read by this user: make its group one of this user's (chgrp), and let that read it (chmod g+r)";
+            "may not be read by this user: assign it to one of this user's groups (chgrp), and make it group-readable (chmod g+r)";
 
     private KeyFile() {}
 

@@ -32,7 +32,7 @@ public record Listen(
         ports = ports.size() == 1 ? List.copyOf(ports) : ports.stream().sorted().toList();
         protocols = Set.copyOf(protocols);
         if (protocols.isEmpty() || ports.isEmpty()) {
-            throw new IllegalArgumentException("a listener has a port and a protocol");
+            throw new IllegalArgumentException("a listener needs a port and a protocol");
         }
         for (int i = 1; i < ports.size(); i++) {
             if (ports.get(i).overlaps(ports.get(i - 1))) {

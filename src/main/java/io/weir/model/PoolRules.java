@@ -64,8 +64,9 @@ public final class PoolRules {
         Proxy first = groups.computeIfAbsent(stored.groupNumber(proxy.name()), _ -> proxy);
         return first.option(ProxyOption.STORED_PERSISTENCE)
                 .filter(other -> other.prefixV4() != stored.prefixV4() || other.prefixV6() != stored.prefixV6())
-                .map(_ -> "proxy '" + first.name()
-                        + "' of the same :group has other prefixes: write the same :prefix-v4 and :prefix-v6");
+                .map(
+                        _ -> "proxy '" + first.name()
+                                + "' in the same :group has different prefix lengths: write the same :prefix-v4 and :prefix-v6");
     }
 
     private Optional<String> unknownCheckCommand(Proxy proxy) {
@@ -103,7 +104,7 @@ public final class PoolRules {
         if (added == 0 || prefixCount <= Prefixes.MAX) {
             return Optional.empty();
         }
-        String text = "all proxies together can have " + Prefixes.MAX + " prefixes, not " + prefixCount;
+        String text = "all proxies together can have at most " + Prefixes.MAX + " prefixes, not " + prefixCount;
         return Optional.of(new Violation(pair.getLast().isPresent() ? "deny" : "allow", text));
     }
 }

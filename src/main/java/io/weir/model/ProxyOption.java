@@ -156,14 +156,14 @@ public final class ProxyOption<T> {
         for (IpAddress address : addresses) {
             if (address.isLoopback() || address.isUnspecified() || address.isMulticast()) {
                 throw new IllegalArgumentException(
-                        "no target can answer " + address + "; write an address that they reach this host by");
+                        "targets cannot reply to " + address + "; write an address at which they can reach this host");
             }
             if (!seen.add(address)) {
                 throw new IllegalArgumentException(address + " is listed twice");
             }
             if (counts.merge(address.family(), 1, Integer::sum) > SOURCES_OF_FAMILY) {
-                throw new IllegalArgumentException("there can be " + SOURCES_OF_FAMILY
-                        + " source addresses of each family, and " + address + " is one more");
+                throw new IllegalArgumentException("the limit is " + SOURCES_OF_FAMILY
+                        + " source addresses of each family, and " + address + " exceeds it");
             }
         }
     }
@@ -171,7 +171,7 @@ public final class ProxyOption<T> {
     private static Consumer<Integer> within(int min, int max) {
         return number -> {
             if (number < min || number > max) {
-                throw new IllegalArgumentException("it is " + min + " to " + max + ", not " + number);
+                throw new IllegalArgumentException("must be " + min + " to " + max + ", not " + number);
             }
         };
     }

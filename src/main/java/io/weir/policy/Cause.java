@@ -9,7 +9,7 @@ public enum Cause {
     UNRESOLVED(true, "unresolved", "unresolved"),
     /** The target has a link-local address on an interface that does not exist. */
     NO_INTERFACE(true, "no interface", "unreachable"),
-    CIRCUIT_OPEN(false, "circuit open", "cut off"),
+    CIRCUIT_OPEN(false, "circuit open", "circuit-open"),
     UNHEALTHY(false, "unhealthy", "unhealthy"),
     HALF_OPEN(false, "circuit half-open", "half-open"),
     RECOVERING(false, "recovering", "recovering"),
@@ -17,7 +17,7 @@ public enum Cause {
     FAILED_OVER(true, "replaced by a backup, until 'weir undrain'", "replaced"),
     /** The target is a backup, and is idle because enough primary targets are available. */
     BACKUP(true, "backup, standing by", "standing by"),
-    NO_WEIGHT(true, "weight 0", "weightless");
+    NO_WEIGHT(true, "weight 0", "zero-weight");
 
     private final boolean hard;
     private final String text;

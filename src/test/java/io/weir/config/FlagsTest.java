@@ -41,7 +41,7 @@ final class FlagsTest {
                         --target: '10.0.0.1' is not a valid endpoint: write 10.0.0.1:80 or [2001:db8::1]:80""");
         assertThatThrownBy(() -> Flags.desired(List.of("eth0", "a b"), 80, "0.0.0.0:80"))
                 .hasMessage("""
-                        --interface[1]: found the string "a b"; an interface name is 1 to 15 characters without / : or blanks
-                        --target: 0.0.0.0 is not a host address; a target is one host""");
+                        --interface[1]: found the string "a b"; an interface name is 1 to 15 characters without / : or spaces
+                        --target: 0.0.0.0 is not a host address; a target must be a unicast address""");
     }
 }

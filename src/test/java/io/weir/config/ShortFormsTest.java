@@ -57,7 +57,7 @@ class ShortFormsTest {
                 .containsExactly(Cidr.parse("10.0.0.0/8"), Cidr.parse("2001:db8::1"));
 
         Files.writeString(list, "10.0.0.0/8\n10.0.0.300\n");
-        assertThatThrownBy(() -> ConfigFile.load(file)).hasMessageContaining("list: line 2 is no prefix");
+        assertThatThrownBy(() -> ConfigFile.load(file)).hasMessageContaining("list: line 2 is not a valid prefix");
     }
 
     private static Proxy proxy(String keys) {

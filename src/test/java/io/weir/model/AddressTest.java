@@ -69,7 +69,7 @@ final class AddressTest {
     void invalid_addresses_are_refused(String text) {
         assertThatThrownBy(() -> IpAddress.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("'" + text + "' is no IP address");
+                .hasMessage("'" + text + "' is not an IP address");
     }
 
     @ParameterizedTest

@@ -91,14 +91,14 @@ class WeightsTest {
             50 50-a          | took over from disabled targets; administratively down
             50 50-n          | took over from unresolved targets; unresolved
             50 50-i          | took over from unreachable targets; no interface
-            50 50-c          | took over from cut off targets; circuit open
+            50 50-c          | took over from circuit-open targets; circuit open
             50 50-u          | took over from unhealthy targets; unhealthy: connection refused
             50 50-h5         | took over from half-open targets; circuit half-open: 5 %
             50 50-h0         | took over from half-open targets; circuit half-open: trial connections under way
             50 50-h0.1       | took over from half-open targets; circuit half-open: 1 %
             50 50-r50        | took over from recovering targets; recovering 50 %
             40 30-u 30-d     | took over from drained and unhealthy targets; unhealthy: connection refused; drained
-            30 30-u 20-d 20-c | took over from drained, cut off and unhealthy targets; unhealthy: connection refused; drained; circuit open
+            30 30-u 20-d 20-c | took over from drained, circuit-open and unhealthy targets; unhealthy: connection refused; drained; circuit open
             50 50-uca        | took over from disabled targets; administratively down
             50 50-h5r25      | took over from half-open targets; circuit half-open: 5 %
             50-f2 50         | least connections; least connections

@@ -216,7 +216,7 @@ class NameWatchTest {
         Result threeAddresses = found("10.0.0.1", "10.0.0.2", "10.0.0.3");
 
         assertThat(resolveAgain(watch, "web", threeAddresses, NO_V6))
-                .startsWith("failed web [10.0.0.1] 1 the addresses of the targets' names need about 1 MiB more");
+                .startsWith("failed web [10.0.0.1] 1 the resolved target addresses need about 1 MiB more");
         watch.setNames(Map.of("web", REFRESH));
         assertThat(resolveAgain(watch, "web", threeAddresses, NO_V6))
                 .isEqualTo("resolved web [10.0.0.1, 10.0.0.2, 10.0.0.3]");

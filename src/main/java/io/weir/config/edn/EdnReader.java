@@ -86,7 +86,7 @@ public final class EdnReader {
     private @Nullable Edn topLevelValue() {
         Edn value = next(0);
         if (value == null && closingToken != Token.END_OF_INPUT) {
-            throw new SyntaxException(text.line(), "found " + text.token() + " that closes nothing");
+            throw new SyntaxException(text.line(), "found " + text.token() + " without a matching opening bracket");
         }
         return value;
     }
@@ -169,7 +169,7 @@ public final class EdnReader {
     private static String nameOf(Keyword keyword, int line) {
         String name = keyword.toString().substring(1);
         if (!name.chars().allMatch(character -> CharClassify.symbolConstituent((char) character))) {
-            String problem = "a keyword has no name, or '" + Excerpt.of(name) + "' is none";
+            String problem = "invalid keyword name '" + Excerpt.of(name) + "'";
             throw new SyntaxException(line, problem + ": keys are written without quotes, as in :port 80");
         }
         return name;
@@ -177,7 +177,7 @@ public final class EdnReader {
 
     private void skipValue(String after, int line, int depth) {
         if (next(depth + 1) == null) {
-            throw new SyntaxException(line, after + " is followed by no value");
+            throw new SyntaxException(line, after + " is not followed by a value");
         }
     }
 
@@ -258,7 +258,7 @@ public final class EdnReader {
         Optional<String> number = text.numberWithCommas();
         if (number.isPresent()) {
             throw new SyntaxException(
-                    line, "a number has no commas: write " + number.get().replace(",", ""));
+                    line, "numbers cannot contain commas: write " + number.get().replace(",", ""));
         }
     }
 

@@ -22,14 +22,14 @@ public final class SyntaxHints {
 
     private static final List<Mistake> MISTAKES = List.of(
             new Mistake("(?://|/\\*|--|<!--|#!|#$).*", "a comment begins with ;"),
-            new Mistake("'([^']*)'?", "a string has double quotes: write \"$1\""),
+            new Mistake("'([^']*)'?", "strings need double quotes: write \"$1\""),
             new Mistake("([0-9]+-[0-9]+)", "a range of ports is written in quotes: \"$1\""),
             new Mistake("([0-9]+(?:\\.[0-9]+){2,}\\S*)", "an address is written in quotes: \"$1\""),
             new Mistake("(:?[0-9A-Fa-f]*:[0-9A-Fa-f:.]*:\\S*)", "an address is written in quotes: \"$1\""),
-            new Mistake("([0-9]+[0-9.]*)%", "a number has no %: write $1, or a fraction of 1 for a rate"),
+            new Mistake("([0-9]+[0-9.]*)%", "numbers cannot contain %: write $1, or a fraction of 1 for a rate"),
             new Mistake(
                     "([0-9]+(?:\\.[0-9]+)?)[A-Za-zµ]+",
-                    "a number has no unit: write $1, in the unit that the key names"),
+                    "numbers cannot have a unit: write $1, in the unit that the key names"),
             new Mistake(":", "a colon stands alone: write the key's name directly after it, as in :port 80"));
 
     private static final Pattern HEXADECIMAL = Pattern.compile("0[xX]([0-9A-Fa-f]{1,15})");
@@ -72,7 +72,7 @@ public final class SyntaxHints {
             return Optional.of("a fraction is decimal: write " + quotient);
         }
         return word.matches("[0-9]+(?:_[0-9]+)+")
-                ? Optional.of("a number has no underscores: write " + word.replace("_", ""))
+                ? Optional.of("numbers cannot contain underscores: write " + word.replace("_", ""))
                 : leadingZero(word);
     }
 

@@ -66,7 +66,7 @@ public final class Directive {
 
     int number(String word) {
         if (!Patterns.matches(word, "[0-9]{1,9}")) {
-            throw invalid("'" + word + "' is no number");
+            throw invalid("'" + word + "' is not a number");
         }
         return Integer.parseInt(word);
     }
@@ -90,7 +90,7 @@ public final class Directive {
     }
 
     IpAddress address(String word) {
-        return tryAddress(word).orElseThrow(() -> invalid("'" + word + "' is no IP address"));
+        return tryAddress(word).orElseThrow(() -> invalid("'" + word + "' is not an IP address"));
     }
 
     static Optional<IpAddress> tryAddress(String word) {

@@ -95,7 +95,7 @@ final class HaproxyConditions {
                     + "; :rate-limits in the settings limits each client's new connections");
         }
         return new Unsupported("Weir routes by the client's address, the listener and the TLS server name, not by "
-                + subject + "; leave this service where it is");
+                + subject + "; keep this service on the old load balancer");
     }
 
     /** Converts one ACL test. {@code words} holds its fetch method, its flags and its patterns, in that order. */

@@ -54,7 +54,7 @@ final class HaproxyPool {
         switch (line.keyword()) {
             case "server" -> readServer(line, 2);
             case "server-template" -> {
-                line.differs("each address of the name is a target, however many there are");
+                line.differs("every address of the name becomes a target, regardless of the server count");
                 readServer(line, 3);
             }
             case "default-server" -> readOptions(line, 1, defaults);
@@ -124,7 +124,7 @@ final class HaproxyPool {
             case "slowstart" -> draft.slowStart(line, HaproxyReader.millis(line, value));
             case "disabled" -> line.differs("this server gets weight 0; raise the weight to send it traffic");
             case "observe" ->
-                line.differs("the circuit breaker takes its place, and counts refused and unanswered connections");
+                line.differs("Weir uses a circuit breaker instead, which counts refused and unanswered connections");
             case "on-marked-up" ->
                 line.differs(
                         "connections stay with a backup when the others return; set :failback false to keep all of them there");
@@ -213,7 +213,7 @@ final class HaproxyPool {
             pool.options.put("circuit-breaker", "{:enabled true}");
         }
         if (pool.servers.stream().anyMatch(server -> server.maxConnections > 0)) {
-            pool.origin.differs("Weir has no queue: while all servers have their maxconn, new clients are not served");
+            pool.origin.differs("Weir has no queue: while all servers are at maxconn, new clients are not served");
         }
         if (pool.servers.size() > 1 || pool.servers.stream().anyMatch(Server::isNamed)) {
             pool.options.put("algorithm", ":round-robin");
@@ -268,7 +268,7 @@ final class HaproxyPool {
                 throw new Unsupported(
                         "Weir does not read the RDP cookie; set :session-persistence {:timeout-sec 28800} to keep each client's address with its server");
             case "hash" -> throw new Unsupported(Remarks.ONLY_CLIENT_HASH);
-            default -> throw line.invalid("'" + algorithm + "' is no algorithm");
+            default -> throw line.invalid("'" + algorithm + "' is not a known algorithm");
         }
     }
 

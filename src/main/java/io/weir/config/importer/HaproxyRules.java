@@ -52,7 +52,7 @@ final class HaproxyRules {
             case "tcp-response" -> {
                 if (!line.word(1).equals("inspect-delay") && !line.word(2).equals("accept")) {
                     throw new Unsupported(
-                            "Weir does not inspect the responses of servers; leave this service where it is");
+                            "Weir does not inspect the responses of servers; keep this service on the old load balancer");
                 }
                 line.ignore();
             }
@@ -73,7 +73,7 @@ final class HaproxyRules {
             return;
         }
         if (!Patterns.matches(line.word(1), "connection|session|content")) {
-            throw line.invalid("tcp-request is followed by connection, session, content or inspect-delay");
+            throw line.invalid("tcp-request must be followed by connection, session, content or inspect-delay");
         }
         String action = line.word(2);
         if (Patterns.matches(action, "accept|reject|silent-drop")) {
@@ -92,7 +92,7 @@ final class HaproxyRules {
             line.ignore();
         } else if (!isHttp) {
             throw new Unsupported(
-                    "HAProxy ignores this in mode tcp, though it is meant to keep clients out; write :allow or :deny, or remove it");
+                    "HAProxy ignores this in mode tcp, though it is meant to block clients; write :allow or :deny, or remove it");
         } else if (Patterns.matches(action, "allow|deny|reject|tarpit|silent-drop")) {
             int condition = Math.max(line.words.indexOf("if"), line.words.indexOf("unless"));
             addAccessRule("http", line, condition < 0 ? line.words.size() : condition, !action.equals("allow"));

@@ -116,7 +116,7 @@ final class HaproxySection {
 
     private void readMode(Directive line) {
         if (!line.word(1).matches("tcp|http|health|log|spop")) {
-            throw line.invalid("'" + line.word(1) + "' is no mode");
+            throw line.invalid("'" + line.word(1) + "' is not a valid mode");
         }
         modeLine = Optional.of(line);
     }
@@ -182,7 +182,7 @@ final class HaproxySection {
             int colon = socket.lastIndexOf(':');
             if (Patterns.matches(socket, LOCAL_SOCKET) || socket.startsWith("quic")) {
                 line.breaks(
-                        "Weir listens on TCP and UDP ports, and does not terminate connections; leave this listener where it is");
+                        "Weir listens on TCP and UDP ports, and does not terminate connections; keep this listener on the old load balancer");
             } else if (colon < 0) {
                 throw line.invalid("'" + socket + "' has no port");
             } else {

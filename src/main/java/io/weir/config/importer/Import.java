@@ -195,7 +195,7 @@ public final class Import {
         List<String> ignored =
                 draft.remarks.ignored.stream().map(Import::title).distinct().toList();
         if (!ignored.isEmpty()) {
-            lines.add("without meaning here: " + String.join(", ", ignored));
+            lines.add("ignored (not applicable to Weir): " + String.join(", ", ignored));
         }
         return lines.stream().map(Forms::printable).toList();
     }

@@ -87,8 +87,7 @@ final class ImportedText {
         }
         List<String> text = new ArrayList<>();
         text.add(";; Written by `weir import` from " + Forms.printable(source.toString()) + ".");
-        text.add(
-                ";; This host's firewall does not see the clients of these listeners: what it keeps out goes into :allow or :deny.");
+        text.add(";; Traffic to these listeners bypasses this host's firewall: restrict clients with :allow or :deny.");
         text.addAll(comments(general, ""));
         text.add("{:proxies");
         int first = text.size();

@@ -94,7 +94,7 @@ final class KeepalivedCheck {
 
     private void warnExtraCheck(Directive line) {
         line.differs(
-                "a target has one check with one request, so this one is left out; write a check of :type :command to ask for more");
+                "a target has one check with one request, so this one is left out; write a check of :type :command for several requests");
     }
 
     private boolean isSkipped(Directive checker) {

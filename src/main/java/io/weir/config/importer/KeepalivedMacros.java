@@ -130,7 +130,7 @@ final class KeepalivedMacros {
         try {
             return Integer.decode(parameters.getOrDefault(text.replaceAll("[${}]", ""), text));
         } catch (NumberFormatException invalid) {
-            throw loop.invalid("'" + text + "' is no number");
+            throw loop.invalid("'" + text + "' is not a number");
         }
     }
 }

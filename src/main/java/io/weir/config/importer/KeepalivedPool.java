@@ -98,7 +98,7 @@ final class KeepalivedPool {
                         "Weir runs programs when a server changes, not when a quorum does; let :notify or a vrrp_script do this");
             case "persistence_engine" ->
                 throw new Unsupported(
-                        "Weir's persistence uses the client's address, not the payload; leave this service where it is");
+                        "Weir's persistence uses the client's address, not the payload; keep this service on the old load balancer");
             default -> readOther(line);
         }
     }

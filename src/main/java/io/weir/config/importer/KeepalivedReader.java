@@ -185,7 +185,7 @@ public final class KeepalivedReader {
             openBlocks.push(siblings().getLast());
         } else if (openBlocks.isEmpty()) {
             brace.differs(
-                    "this brace closes nothing, and keepalived ignores it; check whether a block above ends too early");
+                    "this brace is unmatched, and keepalived ignores it; check whether a block above ends too early");
         } else {
             spans.computeIfPresent(openBlocks.pop(), (_, span) -> new Span(span.first(), text.size() - 1));
         }

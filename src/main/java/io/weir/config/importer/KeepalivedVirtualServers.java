@@ -49,7 +49,7 @@ final class KeepalivedVirtualServers {
             directive.breaks("keepalived ignores it in this place; check the lines above for a wrong brace or keyword");
         } else if (directive.is("lvs_timeouts")) {
             directive.differs(
-                    "Weir keeps idle connections while it has room; :connection-timeout-sec sets the minimum time");
+                    "Weir keeps idle connections while its flow table has room; :connection-timeout-sec sets the minimum time");
         } else {
             directive.block.forEach(this::reportMisplaced);
         }
@@ -64,7 +64,7 @@ final class KeepalivedVirtualServers {
                     "no protocol is set, so the service is UDP, as in keepalived; write 'protocol TCP' if that is meant");
         }
         if (name.equals("SCTP")) {
-            throw new Unsupported("Weir balances TCP and UDP; leave this service where it is");
+            throw new Unsupported("Weir balances TCP and UDP; keep this service on the old load balancer");
         }
         Protocol protocol = name.startsWith("UDP") ? Protocol.UDP : Protocol.TCP;
         List<ImportedListener> listeners = new ArrayList<>();

@@ -43,7 +43,7 @@ final class MatchKeys {
         }
         int length = parts[1].contains(".") ? maskLength(origin, parts[1]) : origin.number(parts[1]);
         if (length > address.family().bits()) {
-            throw origin.invalid("'" + text + "' is no prefix");
+            throw origin.invalid("'" + text + "' is not a valid prefix");
         }
         return new Cidr(address, length);
     }

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 record NamePattern(String domain, boolean matchesApex, boolean isWildcard) {
 
     static final String TREATED_AS_SUFFIX =
-            "this is treated as the end of the name; give names that continue after it a route of their own";
+            "this is treated as a suffix match; add routes for names that contain it elsewhere";
 
     private static final Pattern PLAIN_REGEX = Pattern.compile(
             "(?<start>\\^)?(?<any>\\(?\\.[*+]\\)?)?(?<dot>\\\\\\.)?(?<domain>[\\w-]{1,63}(?:\\\\?\\.[\\w-]{1,63}){1,20})\\$?");

@@ -27,7 +27,7 @@ record NginxReader(Draft draft, Path main) {
         if (files.isEmpty()
                 && parent.filter(block -> block.is("server|geo|map")).isPresent()) {
             include.breaks(
-                    "no file on this host matches, and such files may keep clients out; import on the host that has them, or remove this line");
+                    "no file on this host matches, and such files may contain access rules; import on the host that has them, or remove this line");
         } else if (files.isEmpty() && !include.word(1).contains("modules")) {
             include.differs(Remarks.NO_MATCH);
         }
@@ -68,7 +68,7 @@ record NginxReader(Draft draft, Path main) {
                 throw parent.get().unclosed();
             }
             if (pos < text.length() && parent.isEmpty()) {
-                throw error("this '}' closes nothing");
+                throw error("unmatched '}'");
             }
             pos = Math.min(pos + 1, text.length());
         }

@@ -65,7 +65,8 @@ final class NginxServer {
         }
         Directive pass = values.get("proxy_pass");
         if (pass == null) {
-            throw new Unsupported("it is left out, because it has no proxy_pass; leave this service where it is");
+            throw new Unsupported(
+                    "it is left out, because it has no proxy_pass; keep this service on the old load balancer");
         }
         pass.read(() -> readProxyPass(pass));
     }
@@ -94,7 +95,7 @@ final class NginxServer {
             }
             default -> {
                 if (SWITCHES.contains(keyword) && !Patterns.matches(directive.word(1), "(?i)on|off")) {
-                    throw directive.invalid("'" + keyword + "' is on or off");
+                    throw directive.invalid("'" + keyword + "' must be on or off");
                 }
                 if (SWITCHES.contains(keyword) || SETTINGS.contains(keyword)) {
                     values.put(keyword, directive);
@@ -119,7 +120,7 @@ final class NginxServer {
         String socket = listen.word(1);
         if (socket.startsWith("unix:")) {
             throw new Unsupported(
-                    "Weir listens on TCP and UDP ports, not on local sockets; leave this listener where it is");
+                    "Weir listens on TCP and UDP ports, not on local sockets; keep this listener on the old load balancer");
         }
         for (String option : listen.from(2)) {
             if (option.equals("ssl")) {

@@ -81,7 +81,7 @@ final class NginxUpstreams {
         }
         if (address.contains("$")) {
             throw origin.invalid("nginx expands no variable in '" + address
-                    + "'; if this file is a template, import what envsubst makes of it");
+                    + "'; if this file is a template, import the output of envsubst");
         }
         int colon = address.lastIndexOf(':');
         if (colon < 0) {
@@ -105,7 +105,7 @@ final class NginxUpstreams {
                 case "least_conn" -> pool.options.put("algorithm", ":least-connections");
                 case "least_time" -> {
                     pool.options.put("algorithm", ":least-connections");
-                    directive.differs("Weir counts connections, and does not measure the servers' times");
+                    directive.differs("Weir counts connections, and does not measure response times");
                 }
                 case "random" ->
                     pool.options.put("algorithm", directive.words.size() > 1 ? ":least-connections" : ":maglev");
@@ -180,7 +180,7 @@ final class NginxUpstreams {
         if (use.isUdp()) {
             pool.origin.differs(
                     Effect.SERVER_DOWN,
-                    "datagrams leave a dead server only when a check fails; give the proxy a :health-check of :type :dns, :udp or :ping");
+                    "a dead server keeps receiving datagrams until a check fails; give the proxy a :health-check of :type :dns, :udp or :ping");
         } else {
             if (retries > 0) {
                 pool.options.put("retries", String.valueOf(retries));

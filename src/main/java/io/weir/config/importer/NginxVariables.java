@@ -74,7 +74,7 @@ final class NginxVariables {
         }
         if (!parsed.containsKey(name)) {
             if (!inProgress.add(name) || inProgress.size() > 8) {
-                throw origin.invalid("$" + name + " is defined by itself, or by too long a chain of variables");
+                throw origin.invalid("$" + name + " refers to itself, or its chain of variables is too long");
             }
             try {
                 Function<Connection, String> value = switch (definition.keyword()) {

@@ -31,11 +31,12 @@ final class Remarks {
     }
 
     static final String NO_MATCH = "no file on this host matches; import on the host that has them, if there are any";
-    static final String NO_HTTP = "Weir does not read HTTP; do this on the servers, or leave this service where it is";
+    static final String NO_HTTP =
+            "Weir does not read HTTP; do this on the servers, or keep this service on the old load balancer";
     static final String USE_READY =
             "point its monitors at /ready of Weir's :admin-api, which needs a :bind that they can reach";
     static final String NO_TLS =
-            "Weir neither terminates nor originates TLS; let the servers do that, or leave this service where it is";
+            "Weir neither terminates nor originates TLS; let the servers do that, or keep this service on the old load balancer";
     static final String RESOLVERS =
             "Weir queries the name servers in /etc/resolv.conf every 30 s; add these resolvers there if they differ";
     static final String NO_MAIL = "Weir sends no mail; let :notify run a program, or use its alerts for Prometheus";

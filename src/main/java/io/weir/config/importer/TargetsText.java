@@ -67,7 +67,7 @@ final class TargetsText {
             // Weir does not allow an empty target list, so write one target with weight 0, which refuses all clients.
             Map<String, String> keys = address(pools.getFirst().servers.getFirst());
             keys.put("weight", "0");
-            return "; These clients are refused, because the target has no weight."
+            return "; These clients are refused, because the target has weight 0."
                     + lineBreak.substring(0, lineBreak.length() - 1) + "[" + Forms.map(keys) + "]";
         }
         Map<String, Server> servers = new LinkedHashMap<>();

@@ -22,7 +22,7 @@ final class VrrpText {
 
     private static final String FIFO = "/run/weir/vrrp";
     private static final String READY_SCRIPT = """
-            # A host whose Weir cannot forward gives the VIPs up.
+            # Releases the VIPs if Weir cannot forward on this host.
             vrrp_script weir_ready {
                 script "/usr/bin/bash -c '/usr/libexec/keepalived/weir-ready'"
                 user root
@@ -34,7 +34,7 @@ final class VrrpText {
             """;
 
     private static final String VIPS_SCRIPT = """
-            # Moves the VIPs that only Weir's configuration has, with those that are named here. It never fails.
+            # Moves the VIPs in Weir's configuration together with the VIPs in this file. The script never fails.
             vrrp_script weir_vips {
                 script %s
                 user root
@@ -93,7 +93,7 @@ final class VrrpText {
                 .filter(script ->
                         !obsolete.contains(script) && !script.wordOr(1, "").startsWith("weir_"))
                 .forEach(script -> notes.add(script.line + ": " + script.excerpt()
-                        + ": it stays; remove it if it fails without the old program, or this host gets no VIP"));
+                        + ": kept; remove it if it fails without the old load balancer, or this host gets no VIP"));
         draft.remarks.all().forEach(remark -> notes.add(remark.line() + ": " + remark.message()));
         return Optional.of(file(text, notes));
     }

@@ -49,7 +49,7 @@ final class CheckOptionKeys {
     private static final Kind<String> METHOD = Kind.text("[A-Z]{1,20}", "write a method such as \"HEAD\"");
     private static final Kind<String> QUERY = Kind.parsed(HostName::parse, "write a DNS name as a string");
     private static final Kind<String> USER =
-            Kind.text("[\\x21-\\x7e]{1,63}", "a user is 1 to 63 characters without blanks");
+            Kind.text("[\\x21-\\x7e]{1,63}", "a user is 1 to 63 characters without spaces");
 
     private CheckOptionKeys() {}
 

@@ -29,7 +29,8 @@ public final class ClusterKeys {
         Keys<Cluster> startup = keys.restart(Restart.YES);
         String seedHint = "a seed is host:port, [v6]:port for IPv6";
         Kind<List<Seed>> seeds = Kind.vectorOf(Kind.parsed(ClusterKeys::seed, seedHint), "write a vector; " + seedHint);
-        Kind<IpAddress> advertised = Kind.address().unicast(ip -> ip, "peers connect to the address of this one");
+        Kind<IpAddress> advertised =
+                Kind.address().unicast(ip -> ip, "write an address at which peers can reach this node");
         boolean enabled = startup.key("enabled", "join a cluster").flag(Cluster::enabled);
         Optional<String> id = startup.key("node-id", "node name, 1–64 characters of `[A-Za-z0-9._-]`")
                 .optional(nodeId(), Cluster::nodeId);
@@ -81,7 +82,7 @@ public final class ClusterKeys {
                 keys.key("gossip-interval-ms", "time between gossip rounds")
                         .optional(Kind.millis(50, 10_000), Gossip::interval),
                 keys.key("gossip-fanout", "number of peers per gossip round")
-                        .optional(Kind.integer("peers are", 1, 10), Gossip::fanout),
+                        .optional(Kind.integer("peer counts are", 1, 10), Gossip::fanout),
                 keys.key("push-pull-interval-ms", "time between full exchanges of target states")
                         .optional(Kind.millis(1000, 60_000), Gossip::pushPull));
     }
@@ -93,7 +94,7 @@ public final class ClusterKeys {
                 keys.key("ping-timeout-ms", "ping timeout, at most `:ping-interval-ms`")
                         .optional(Kind.millis(50, 10_000), Detection::pingTimeout),
                 keys.key("ping-req-count", "number of peers asked to ping an unresponsive node")
-                        .optional(Kind.integer("peers are", 1, 10), Detection::indirectPings),
+                        .optional(Kind.integer("peer counts are", 1, 10), Detection::indirectPings),
                 keys.key("suspicion-mult", "scales the time until a silent peer is declared dead")
                         .optional(Kind.integer("multipliers are", 1, 10), Detection::suspicionMultiplier));
         if (parsed.pingTimeout().compareTo(parsed.pingInterval()) > 0) {
@@ -122,7 +123,7 @@ public final class ClusterKeys {
         String name = "health-check-share";
         Optional<Integer> count = keys.key(name, "number of nodes that check each target; needs `:sync-health`")
                 .maybe(
-                        Kind.integer("nodes that check a target are", Sync.FEWEST_CHECKERS, 100),
+                        Kind.integer("the number of nodes must be", Sync.FEWEST_CHECKERS, 100),
                         "all",
                         sync -> sync.checkers().stream().boxed().findFirst());
         if (count.isPresent() && !sharesHealth) {
@@ -146,7 +147,7 @@ public final class ClusterKeys {
         }
         String port = text.substring(colon + 1);
         if (!port.matches("[1-9][0-9]{0,4}") || Integer.parseInt(port) > PortRange.MAX_PORT) {
-            throw new IllegalArgumentException("'" + port + "' is no port");
+            throw new IllegalArgumentException("'" + port + "' is not a valid port");
         }
         return new Seed(HostName.parse(text.substring(0, colon)), Integer.parseInt(port));
     }
@@ -156,7 +157,7 @@ public final class ClusterKeys {
             Endpoint endpoint = Endpoint.parse(text);
             return new Seed(endpoint.scopedAddress(), endpoint.port());
         } catch (IllegalArgumentException invalid) {
-            throw new IllegalArgumentException("'" + text + "' is no seed", invalid);
+            throw new IllegalArgumentException("'" + text + "' is not a valid seed", invalid);
         }
     }
 }

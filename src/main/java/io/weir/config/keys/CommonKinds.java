@@ -67,7 +67,7 @@ final class CommonKinds {
         Kind<PortRange> disjoint = PORT_RANGE.checked((item, range) -> {
             Optional<PortRange> other = seen.add(range, range);
             return other.isPresent()
-                    ? item.refuse(range + " has ports that " + other.get() + " has already; once is enough")
+                    ? item.refuse(range + " overlaps " + other.get() + "; list each port once")
                     : Optional.of(range);
         });
         return Kind.nonEmptyVectorOf(disjoint, RANGES_HINT).read(value);

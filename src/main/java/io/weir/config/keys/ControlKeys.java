@@ -65,7 +65,7 @@ public final class ControlKeys {
             keys -> Optional.of(new Bgp(
                     keys.key("enabled", "announce the VIPs through BIRD").flag(Bgp::enabled),
                     keys.key("route-table", "kernel routing table from which BIRD imports the VIPs")
-                            .optional(Kind.integer("tables are", 1, Bgp.LAST_TABLE), Bgp::routeTable),
+                            .optional(Kind.integer("table numbers are", 1, Bgp.LAST_TABLE), Bgp::routeTable),
                     keys.key("control-socket", "BIRD's control socket")
                             .optional(
                                     Kind.absolutePath("write the absolute path of BIRD's socket"),
@@ -79,11 +79,11 @@ public final class ControlKeys {
                     keys.key("format", "log format").optional(Kind.oneOf(AccessLog.Format.class), AccessLog::format),
                     keys.key("path", "log file").optional(Kind.path(), AccessLog::path),
                     keys.key("max-file-size-mb", "size in MiB at which the file is rotated")
-                            .optional(Kind.integer("megabytes are", 1, 1_048_576), AccessLog::maxFileSizeMb),
+                            .optional(Kind.integer("sizes in MiB are", 1, 1_048_576), AccessLog::maxFileSizeMb),
                     keys.key("max-files", "number of log files to keep")
-                            .optional(Kind.integer("files are", 1, 10_000), AccessLog::maxFiles),
+                            .optional(Kind.integer("file counts are", 1, 10_000), AccessLog::maxFiles),
                     keys.key("buffer-size", "maximum number of lines waiting to be written")
-                            .optional(Kind.integer("lines are", 1, 10_000_000), AccessLog::bufferSize))));
+                            .optional(Kind.integer("line counts are", 1, 10_000_000), AccessLog::bufferSize))));
 
     public static final Structure<CircuitBreaker> CIRCUIT_BREAKER = Structure.of(
                     "a circuit breaker is a map such as {:enabled true}",
@@ -120,7 +120,7 @@ public final class ControlKeys {
 
     private static Optional<CircuitBreaker> circuitBreaker(Keys<CircuitBreaker> keys) {
         Kind<Integer> errors = Kind.integer("error thresholds are", 1, SettingLimits.MAX_CIRCUIT_ERRORS);
-        Kind<Integer> requests = Kind.integer("requests here are", 1, 1_000_000);
+        Kind<Integer> requests = Kind.integer("request counts are", 1, 1_000_000);
         Kind<Duration> resetTimeout = Kind.millis(100, SettingLimits.MAX_CIRCUIT_PERIOD_MS);
         Kind<Duration> window = Kind.millis(SettingLimits.MIN_CIRCUIT_WINDOW_MS, SettingLimits.MAX_CIRCUIT_PERIOD_MS);
         return Optional.of(new CircuitBreaker(

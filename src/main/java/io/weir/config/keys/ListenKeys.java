@@ -22,15 +22,15 @@ public final class ListenKeys {
     public static final Kind<List<String>> INTERFACES = Kind.distinct(
             Kind.text(
                     "(?!\\.{1,2}$)[\\x21-\\x2e\\x30-\\x39\\x3b-\\x7e]{1,15}",
-                    "an interface name is 1 to 15 characters without / : or blanks"),
+                    "an interface name is 1 to 15 characters without / : or spaces"),
             "write a vector of interface names, at least one");
 
     private static final Kind<IpAddress> VIP = Kind.address()
             .refusing(
                     IpAddress::isUnspecified,
-                    vip -> vip + " is the wildcard address; write :address :local for those of this host")
-            .refusing(IpAddress::isMulticast, vip -> vip + " is a multicast address; a VIP is the address of one host")
-            .unicast(vip -> vip, "a VIP is the address of one host");
+                    vip -> vip + " is the wildcard address; write :address :local for all of this host's addresses")
+            .refusing(IpAddress::isMulticast, vip -> vip + " is a multicast address; a VIP must be a unicast address")
+            .unicast(vip -> vip, "a VIP must be a unicast address");
 
     private static final Kind<List<IpAddress>> ADDRESSES =
             Kind.distinct(VIP, "write a vector of addresses, at least one");
@@ -104,7 +104,7 @@ public final class ListenKeys {
                         "none",
                         listen -> Optional.of(listen.addresses()).filter(vips -> vips.size() > 1));
         return keys.has("address") && keys.has("addresses")
-                ? keys.refuse("found both :address and :addresses; a listener has one of them")
+                ? keys.refuse("found both :address and :addresses; use only one of them")
                 : single.or(() -> list);
     }
 
@@ -120,7 +120,7 @@ public final class ListenKeys {
                         "required unless `:port` is set",
                         listen -> listen.hasPorts() ? Optional.of(listen.ports()) : Optional.empty());
         if (keys.has("port") && keys.has("ports")) {
-            return keys.refuse("found both :port and :ports; a listener has one of them");
+            return keys.refuse("found both :port and :ports; use only one of them");
         }
         if (!keys.has("port") && !keys.has("ports")) {
             return keys.refuse("port", "is missing; ports are 1-65535");

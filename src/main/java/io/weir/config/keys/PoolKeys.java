@@ -13,7 +13,7 @@ import java.util.Optional;
 /** Declares a proxy's configuration keys for access control and target selection. */
 public final class PoolKeys {
     private static final Kind<Algorithm> ALGORITHM = Kind.oneOf(Algorithm.class);
-    private static final Kind<Integer> MIN_TARGETS = Kind.integer("targets are", 1, Group.MAX_TARGETS);
+    private static final Kind<Integer> MIN_TARGETS = Kind.integer("target counts are", 1, Group.MAX_TARGETS);
     private static final Kind<Integer> RETRIES = Kind.integer("retries are", 0, ProxyOption.MAX_RETRIES);
 
     public static final Structure<StoredPersistence> STORED = Structure.of(
@@ -23,9 +23,9 @@ public final class PoolKeys {
                     keys.key("timeout-sec", "how long a client keeps its server after its last connection")
                             .optional(CommonKinds.TIMEOUT, StoredPersistence::timeout),
                     keys.key("prefix-v4", "prefix length by which IPv4 clients are grouped")
-                            .optional(Kind.integer("prefixes are", 0, 32), StoredPersistence::prefixV4),
+                            .optional(Kind.integer("prefix lengths are", 0, 32), StoredPersistence::prefixV4),
                     keys.key("prefix-v6", "prefix length by which IPv6 clients are grouped")
-                            .optional(Kind.integer("prefixes are", 0, 128), StoredPersistence::prefixV6),
+                            .optional(Kind.integer("prefix lengths are", 0, 128), StoredPersistence::prefixV6),
                     keys.key("group", "proxies with the same group name send a client to the same server")
                             .maybe(CommonKinds.NAME, "the proxy's name", StoredPersistence::group))));
 

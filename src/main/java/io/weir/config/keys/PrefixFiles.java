@@ -127,7 +127,8 @@ public final class PrefixFiles {
                 prefixes.add(Cidr.parse(prefix));
             } catch (IllegalArgumentException invalid) {
                 throw new IllegalArgumentException(
-                        "line " + lineNumber + " is no prefix; write one in each line, such as 10.0.0.0/8", invalid);
+                        "line " + lineNumber + " is not a valid prefix; write one per line, such as 10.0.0.0/8",
+                        invalid);
             }
             if (prefixes.size() > Prefixes.MAX) {
                 throw new IllegalArgumentException("it has more than " + Prefixes.MAX + " prefixes");

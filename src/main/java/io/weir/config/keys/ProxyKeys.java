@@ -31,7 +31,7 @@ public final class ProxyKeys {
     private static final Kind<ProxyProtocol> PROXY_PROTOCOL = Kind.oneOf(ProxyProtocol.class);
 
     private static final Kind<List<IpAddress>> LISTED_SOURCES = Kind.nonEmptyVectorOf(
-            Kind.address().unicast(ip -> ip, "write an address that the targets reach this host by"),
+            Kind.address().unicast(ip -> ip, "write an address at which the targets can reach this host"),
             "write :auto, or a vector of addresses such as [\"10.0.0.81\"]");
 
     /** Accepts a list of source NAT addresses, or {@code :auto}, which is read as an empty list. */
@@ -92,7 +92,7 @@ public final class ProxyKeys {
                         ProxyOption.HEALTH_CHECK);
         TargetKinds kinds = targets(listen, check);
         Optional<Group> defaultGroup = keys.key("default-target", "backend servers: a TARGET, or a vector of them")
-                .required(kinds.group, "write where clients go, such as \"10.0.0.1:8080\"", Proxy::defaultGroup);
+                .required(kinds.group, "write the backend servers, such as \"10.0.0.1:8080\"", Proxy::defaultGroup);
         List<SourceRoute> bySource = keys.key(
                         "source-routes",
                         "vector of SOURCE-ROUTE maps, which choose targets by client address; the longest prefix wins")

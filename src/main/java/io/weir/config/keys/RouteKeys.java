@@ -67,7 +67,7 @@ public final class RouteKeys {
                 keys.key("targets", "another spelling of `:target`").maybe(group, "none", value);
         if (keys.has("target") == keys.has("targets")) {
             String found = keys.has("target") ? "both :target and :targets" : "neither :target nor :targets";
-            return keys.refuse("found " + found + "; a route has one of them");
+            return keys.refuse("found " + found + "; a route needs exactly one of them");
         }
         return singular.isPresent() ? singular : plural;
     }

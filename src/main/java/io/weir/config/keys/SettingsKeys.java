@@ -53,7 +53,8 @@ public final class SettingsKeys {
                 timeouts(keys.part(Settings::timeouts)),
                 startup.key("max-connections", "size of the flow table, which tracks connections")
                         .optional(
-                                Kind.integer("connections are", 1, Settings.MAX_CONNECTIONS), Settings::maxConnections),
+                                Kind.integer("connection limits are", 1, Settings.MAX_CONNECTIONS),
+                                Settings::maxConnections),
                 keys.key("xdp-mode", "how Weir attaches to interfaces")
                         .optional(Kind.oneOf(XdpMode.class), Settings::xdpMode),
                 keys.key("reply-interfaces", "interfaces that receive the targets' replies, such as `[\"eth1\"]`")

@@ -39,7 +39,7 @@ public final class TargetKeys {
     private static final Kind<Integer> WEIGHT = Kind.integer("weights are", 0, Target.MAX_WEIGHT);
     public static final int DEFAULT_WEIGHT = 100;
 
-    private static final Kind<Integer> CONNECTIONS = Kind.integer("connections are", 1, Settings.MAX_CONNECTIONS);
+    private static final Kind<Integer> CONNECTIONS = Kind.integer("connection limits are", 1, Settings.MAX_CONNECTIONS);
 
     private static final Pattern NUMERIC = Pattern.compile("[0-9./ ]+");
 
@@ -53,7 +53,7 @@ public final class TargetKeys {
     /** Parses a target's address into an endpoint with a dummy port. The real port comes from {@code :port}. */
     private static final Kind<Endpoint> ADDRESS = Kind.parsed(
                     TargetKeys::address, Endpoint::scopedAddress, "write an IPv4 or IPv6 address as a string")
-            .unicast(Endpoint::address, "a target is one host");
+            .unicast(Endpoint::address, "a target must be a unicast address");
 
     private static final Kind<TargetSource> SRV = Kind.parsed(
             name -> TargetSource.srv(HostName.parse(name)),
@@ -219,11 +219,10 @@ public final class TargetKeys {
             }
         }
         if (present.isEmpty()) {
-            return keys.refuse("found neither :ip nor :host; a target has one of them, or :srv or :file");
+            return keys.refuse("found neither :ip nor :host; a target needs one of them, or :srv or :file");
         }
         if (present.size() > 1) {
-            return keys.refuse(
-                    "found both :" + present.get(0) + " and :" + present.get(1) + "; a target has one of them");
+            return keys.refuse("found both :" + present.get(0) + " and :" + present.get(1) + "; use only one of them");
         }
         if (keys.has("ip") && refresh.isPresent()) {
             keys.refuse("dns-refresh-seconds", "only a target with a :host is resolved");

@@ -113,9 +113,7 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
                 || metrics.bind().isUnspecified()
                 || adminApi.bind().isUnspecified();
         if (samePort && sameAddress) {
-            findings.add(
-                    "settings.admin-api.port",
-                    adminApi.port() + " is the port of the metrics too; they need two ports");
+            findings.add("settings.admin-api.port", adminApi.port() + " is also the metrics port; use different ports");
         }
     }
 }

@@ -45,7 +45,7 @@ public final class IneffectiveSettings {
 
     private static final int SUM_TOLERANCE = 10;
 
-    private static final String NO_HELLO = "does nothing without :sni-routes, because no hello is read";
+    private static final String NO_HELLO = "does nothing without :sni-routes, because the TLS ClientHello is not read";
     private static final String NO_SOURCE = "does nothing without :mode :full-nat, :hairpin true or a tunnel";
 
     private final Desired desired;
@@ -83,10 +83,10 @@ public final class IneffectiveSettings {
         return desired.proxies().stream()
                 .filter(proxy -> !proxy.sniRoutes().isEmpty()
                         && proxy.listen().protocols().contains(Protocol.UDP))
-                .map(proxy ->
-                        "proxy '" + proxy.name() + "' also takes UDP, where no server name is read: QUIC (HTTP/3) goes"
-                                + " to its source routes and default target. If they do not serve all names, write"
-                                + " :protocols [:tcp] under :listen");
+                .map(proxy -> "proxy '" + proxy.name()
+                        + "' also accepts UDP, where no server name is read: QUIC (HTTP/3) goes"
+                        + " to its source routes and default target. If they do not serve all names, write"
+                        + " :protocols [:tcp] under :listen");
     }
 
     /**
@@ -115,7 +115,7 @@ public final class IneffectiveSettings {
                 .filter(sum -> Math.abs(sum - 100) <= SUM_TOLERANCE
                         && Set.copyOf(weights).size() > 1)
                 .mapToObj(sum -> "proxy '" + proxy.name() + "' has the weights " + weights + ", which sum to " + sum
-                        + ": they count relative to each other. If they are meant as percentages, correct one");
+                        + ": weights are relative. If they are meant as percentages, correct one");
     }
 
     private void forEachProxy(BiConsumer<String, Proxy> check) {
@@ -147,7 +147,7 @@ public final class IneffectiveSettings {
         } else if (!hasTcp && proxy.targets().anyMatch(target -> isOwnPortCheckedByTcp(target, proxy))) {
             warnings.add(
                     path,
-                    "takes only UDP, but its targets are checked by TCP on the same port: write :health-check {:type :udp}, :dns or :ping, or the :port that takes TCP");
+                    "accepts only UDP, but its targets are checked by TCP on the same port: write :health-check {:type :udp}, :dns or :ping, or a :port that accepts TCP");
         }
     }
 
@@ -297,7 +297,7 @@ public final class IneffectiveSettings {
                     && WebOrigin.canonical(origins.get(i)).isEmpty()) {
                 warnings.add(
                         "settings.admin-api.allowed-origins[" + i + "]",
-                        "matches no web page: write the scheme, one host and its port alone, as in \"https://example.com:8443\"");
+                        "is not a valid origin: write the scheme, one host and its port alone, as in \"https://example.com:8443\"");
             }
         }
     }
@@ -315,7 +315,7 @@ public final class IneffectiveSettings {
                 && !proxiesAreInRevisions()
                 && desired.proxies().stream().noneMatch(proxy -> proxy.isChecked(settings))
                 && lines.at("settings.health-check-defaults") instanceof Edn.Table) {
-            warnings.add("settings.health-check-defaults", "a check by these" + NEVER_RUNS);
+            warnings.add("settings.health-check-defaults", "the default check" + NEVER_RUNS);
         }
         forEachProxy((path, proxy) -> {
             proxy.option(ProxyOption.HEALTH_CHECK)
@@ -355,7 +355,7 @@ public final class IneffectiveSettings {
 
     private void checkHostName(String path, String host) {
         if (AddressText.isMistyped(host)) {
-            warnings.add(path, host + " is taken for a host name; if an address is meant, correct it");
+            warnings.add(path, host + " is treated as a host name; if an address is meant, correct it");
         }
     }
 }

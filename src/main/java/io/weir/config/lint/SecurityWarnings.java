@@ -82,10 +82,10 @@ public final class SecurityWarnings {
     }
 
     private void checkFile(Path config) {
-        String problem = "every user of this host can change this file, and with it what weir does";
+        String problem = "every user of this host can change this file, and so control weir";
         access.apply(config).writableVia().ifPresent(entry -> warnings.add("", problem + ": chmod o-w " + entry));
         if (desired.settings().guards().hashSeed().isPresent()) {
-            warnIfReadable("settings.hash-seed", config, "this seed, and with it choose targets", "");
+            warnIfReadable("settings.hash-seed", config, "this seed, and use it to predict target selection", "");
         }
     }
 

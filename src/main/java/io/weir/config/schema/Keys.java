@@ -43,7 +43,7 @@ public final class Keys<R> {
             Value earlier = entries.putIfAbsent(key.name(), value);
             if (earlier != null) {
                 value.with(key)
-                        .refuse("the key :" + Excerpt.of(key.name()) + " is there twice, first " + earlier.location());
+                        .refuse("the key :" + Excerpt.of(key.name()) + " appears twice, first " + earlier.location());
             }
         }
     }

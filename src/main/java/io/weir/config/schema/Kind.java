@@ -79,11 +79,11 @@ public interface Kind<T> extends Reader<T> {
     }
 
     static Kind<Duration> millis(long min, long max) {
-        return number("milliseconds here are", min, max, Duration::ofMillis, Duration::toMillis);
+        return number("the range in milliseconds is", min, max, Duration::ofMillis, Duration::toMillis);
     }
 
     static Kind<Duration> seconds(long min, long max) {
-        return number("seconds here are", min, max, Duration::ofSeconds, Duration::toSeconds);
+        return number("the range in seconds is", min, max, Duration::ofSeconds, Duration::toSeconds);
     }
 
     private static <T> Kind<T> number(
@@ -122,7 +122,7 @@ public interface Kind<T> extends Reader<T> {
 
     /** Accepts a secret string. Error messages hide the value, and show a label instead, such as "an api-key". */
     static Kind<String> secret(String label, int minLength) {
-        String hint = label + " is a string of at least " + minLength + " characters without blanks";
+        String hint = label + " is a string of at least " + minLength + " characters without spaces";
         String pattern = "[\\x21-\\x7e]{" + minLength + "," + AdminApi.MAX_KEY_LENGTH + "}";
         Reader<String> reader = value -> {
             if (!(value.edn() instanceof Edn.Text(String text, int _))) {
@@ -271,7 +271,7 @@ public interface Kind<T> extends Reader<T> {
                 };
                 if (!name.matches("[A-Za-z][A-Za-z0-9._-]{0,63}") || parsed.containsKey(name)) {
                     return value.refuse("found " + entry.key().description()
-                            + " as a name; each is there once, and is a letter and up to 63 of A-Z a-z 0-9 . _ -");
+                            + " as a name; names must be unique: a letter, then up to 63 of A-Z a-z 0-9 . _ -");
                 }
                 kind.read(value.child(name, entry.value())).ifPresent(found -> parsed.put(name, found));
             }
@@ -300,7 +300,7 @@ public interface Kind<T> extends Reader<T> {
     static <T> Kind<List<T>> distinct(Kind<T> kind, String hint) {
         return nonEmptyVectorOf(kind, hint).withReader(value -> {
             Set<T> seen = new HashSet<>();
-            Kind<T> unique = kind.refusing(item -> !seen.add(item), _ -> "is there twice; once is enough");
+            Kind<T> unique = kind.refusing(item -> !seen.add(item), _ -> "is listed twice; remove one");
             return nonEmptyVectorOf(unique, hint).read(value);
         });
     }

@@ -21,7 +21,7 @@ final class BirdDraft {
 
                 protocol device {}
 
-                # A router that takes part in BFD gives a dead host up after 0.4 s, and any other after the hold time.
+                # Routers detect a dead host after 0.4 s with BFD, otherwise after the hold time.
                 protocol bfd {
                     interface "*" { interval 100 ms; multiplier 4; };
                 }
@@ -33,7 +33,7 @@ final class BirdDraft {
                     hold time 9;
                     # Routers must not keep the routes of a host that is gone.
                     graceful restart off;
-                    # BIRD's own waits keep a node out for one to five minutes after an error.
+                    # BIRD's default timers keep a session down for one to five minutes after an error.
                     connect delay time 1;
                     connect retry time 2;
                     error wait time 1, 4;

@@ -19,7 +19,7 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement layout) {
     private static final String SOURCE_NETWORKS =
             "\n  ;; The same on all nodes. Each node has its own :source-addresses in these networks.\n  :source-networks";
     private static final String REVISIONS =
-            "\n  ;; The proxies and checks of this file are the first revision; `weir history` has the present one.\n  :revisions true";
+            "\n  ;; The proxies and checks of this file are the first revision; `weir history` shows the current revision.\n  :revisions true";
 
     String text(boolean isShared, String options) {
         String settings = vector("\n  :source-addresses", ownSources())

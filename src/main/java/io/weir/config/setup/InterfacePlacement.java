@@ -111,8 +111,9 @@ final class InterfacePlacement {
     private void placeSource(IpAddress source) {
         requireHostAddress(source, Part.TARGETS);
         if (request.isPair() && localAddress.equals(Optional.of(source))) {
-            throw new SetupException(source
-                    + " stays with this host: --source-address is an address that moves between the load balancers");
+            throw new SetupException(
+                    source
+                            + " is this host's own address: --source-address must be an address that moves between the load balancers");
         }
         if (request.vips().contains(source)
                 || request.sourceNetworks().stream().anyMatch(prefix -> prefix.contains(source))) {
@@ -148,8 +149,9 @@ final class InterfacePlacement {
         }
         for (Endpoint target : request.targets(family).toList()) {
             if (!interfaceOf(target).equals(request.vipForBackends(vip).map(vipDevices::get))) {
-                throw new SetupException("a pair needs an address that moves with the VIP and that "
-                        + target.scopedAddress() + " can answer: name a free one of its network with --source-address");
+                throw new SetupException(
+                        "a pair needs an address that moves with the VIP and that " + target.scopedAddress()
+                                + " can reply to: name a free address in its network with --source-address");
             }
         }
     }

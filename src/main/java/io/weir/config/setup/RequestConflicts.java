@@ -24,13 +24,13 @@ record RequestConflicts(SetupRequest request) {
             throw new SetupException("in this mode the backends keep their default gateway: leave --gateway out");
         }
         if (request.mode() != Mode.FULL_NAT && !request.sources().isEmpty()) {
-            throw new SetupException("--source-address goes with --mode full-nat");
+            throw new SetupException("--source-address requires --mode full-nat");
         }
         for (Endpoint target : request.targets()) {
             boolean changesPort = target.hasPort() && !request.ports().equals(List.of(String.valueOf(target.port())));
             if (request.mode() == Mode.DSR && changesPort) {
                 throw new SetupException("with --mode dsr the port is not translated, but " + target
-                        + " has another one than the VIP: give both the same");
+                        + " has a different port than the VIP: use the same port");
             }
         }
         String floating = " is an address that moves between the load balancers";
@@ -74,7 +74,7 @@ record RequestConflicts(SetupRequest request) {
                     "with --bgp, replies would not return through the node that got the request: add --mode dsr or --mode full-nat");
         }
         if (request.unicast()) {
-            throw new SetupException("--unicast is for VRRP, and --bgp takes its place: leave it out");
+            throw new SetupException("--unicast is for VRRP, which --bgp replaces: leave it out");
         }
         for (IpAddress vip : request.vips()) {
             if (peering.routers().stream().noneMatch(router -> router.family() == vip.family())) {

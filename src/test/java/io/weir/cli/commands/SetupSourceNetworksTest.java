@@ -79,7 +79,7 @@ class SetupSourceNetworksTest extends SetupFixture {
             --bgp 192.0.2.254 --source-address 10.9.0.1/28       | must arrive on eth1
             --bgp 10.0.0.254 --source-address 10.9.0.1           | as in 10.9.0.1/28
             --bgp 10.0.0.254 --source-address 10.9.0.1/32        | is 16 to 31, not 32
-            --bgp 10.0.0.254 --source-address 10.9.0.1/x         | is no prefix
+            --bgp 10.0.0.254 --source-address 10.9.0.1/x         | is not a valid prefix
             --bgp 10.0.0.254 --source-address 10.0.0.17/28       | overlaps a network of this host
             --bgp 10.0.0.254 --source-address 203.0.113.81/28    | contains 203.0.113.80
             --bgp 10.0.0.254 --source-address 2001:db8:9::1/64   | has the address family of

@@ -41,7 +41,7 @@ class ImportRemarksTest extends ImportFixture {
             K FILE_CHECK {¶} => unknown
             V quorum_down /bin/true => quorum
             H .if defined(OTHER)¶tcp-request connection reject¶.endif => the variable OTHER is not set here
-            N include deny.d/*.conf; => may keep clients out
+            N include deny.d/*.conf; => may contain access rules
             V blklst_group_name bad => unknown
             """)
     void unsupported_directives_are_listed_in_both_the_import_report_and_the_generated_file(String input, String cause)
@@ -65,9 +65,9 @@ class ImportRemarksTest extends ImportFixture {
             N listen 81¶proxy_timeout 1s; => in:3: 'proxy_timeout' is not an option of listen
             - frontend f¶bind :1¶server a 10.0.0.1:1 => in:3: a frontend has no servers
             - upstream u { server ${UP}:1; } server { listen 1; proxy_pass u; } => envsubst
-            N } => in:4: this '}' closes nothing
+            N } => in:4: unmatched '}'
             N include in; => nested too deeply
-            V real_server web 80 => in:3: 'web' is no IP address
+            V real_server web 80 => in:3: 'web' is not an IP address
             K TCP_CHECK { => in:1: the file ends before the '}'
             V $A=${A}${A}¶$A => expand without end
             V ~SEQ(N, 1, 0, 2) alpha => expand without end
@@ -101,7 +101,7 @@ class ImportRemarksTest extends ImportFixture {
 
     @ParameterizedTest
     @CsvSource(delimiterString = " => ", quoteCharacter = '`', textBlock = """
-            H use-server b if { req.ssl_sni -m reg ^a\\.example\\.com } => names that continue after it
+            H use-server b if { req.ssl_sni -m reg ^a\\.example\\.com } => names that contain it elsewhere
             H option httpchk¶timeout check 90s => waits 60000 ms
             H server c 127.0.0.1:81 => sees the client's address
             H server c 10.0.0.3:81 maxconn 1 => Weir has no queue

@@ -58,8 +58,8 @@ class HelloKeysTest {
         assertThat(file(ROUTES + HELLO_KEYS).warnings()).isEmpty();
         assertThat(file(HELLO_KEYS).warnings())
                 .containsExactly(
-                        "tls.edn:3: proxies[0].hello-timeout-ms: does nothing without :sni-routes, because no hello is read",
-                        "tls.edn:3: proxies[0].when-no-name: does nothing without :sni-routes, because no hello is read");
+                        "tls.edn:3: proxies[0].hello-timeout-ms: does nothing without :sni-routes, because the TLS ClientHello is not read",
+                        "tls.edn:3: proxies[0].when-no-name: does nothing without :sni-routes, because the TLS ClientHello is not read");
     }
 
     /** Both the configuration file and the Java API enforce the range. */

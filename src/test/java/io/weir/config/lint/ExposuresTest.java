@@ -90,7 +90,7 @@ final class ExposuresTest {
         Map<Path, FileAccess> files = Map.of(FILE, readable, Path.of("/var/log/access.log"), readable);
         assertThat(warnings(":hash-seed \"0123456789abcdef\" " + log.formatted(true), files))
                 .containsExactly(
-                        "settings.hash-seed: every user of this host can read this seed, and with it choose targets:"
+                        "settings.hash-seed: every user of this host can read this seed, and use it to predict target selection:"
                                 + " chmod o= /etc/weir/weir.edn",
                         "settings.access-log.path: every user of this host can read the clients' addresses: chmod o="
                                 + " /var/log/access.log");
@@ -115,7 +115,7 @@ final class ExposuresTest {
                                 keyring,
                                 inWritableDirectory)))
                 .containsExactly(
-                        "every user of this host can change this file, and with it what weir does: chmod o-w /etc/weir",
+                        "every user of this host can change this file, and so control weir: chmod o-w /etc/weir",
                         "settings.admin-api.api-key-file: every user of this host can replace /etc/weir/key: chmod o-w"
                                 + " /etc/weir/key",
                         "settings.cluster.keyring-file: every user of this host can replace /etc/weir/keyring: chmod o-w"

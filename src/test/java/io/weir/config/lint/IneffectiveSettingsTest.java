@@ -27,7 +27,7 @@ final class IneffectiveSettingsTest {
         :listen {:port 80} :local-clients true               | proxies[0].local-clients: with :mode :nat, clients of 127.0.0.1
         :listen {:port 80 :address "127.0.0.1" :interfaces ["lo"]} | proxies[0].listen: with :mode :nat, clients of 127.0.0.1
         :listen {:port 80 :protocols [:udp]} :retries 1      | proxies[0].retries: does nothing in a proxy that does not listen on TCP
-        :listen {:port 80 :protocols [:udp]} :health-check {} | takes only UDP, but its targets are checked by TCP on the same port
+        :listen {:port 80 :protocols [:udp]} :health-check {} | accepts only UDP, but its targets are checked by TCP on the same port
         """)
     void an_ineffective_proxy_key_causes_a_warning(String keys, String warning) {
         assertThat(ConfigFile.read("{:proxies [{:name \"p\" :default-target \"10.0.0.1:80\" " + keys + "}]}", "web.edn")
@@ -114,7 +114,7 @@ final class IneffectiveSettingsTest {
                 "{:access-log {:format :clf}} | settings.access-log: does nothing without :enabled true",
                 "{:cluster {:seeds []}} | settings.cluster: does nothing without :enabled true",
                 "{:circuit-breaker {:min-requests 5}} | settings.circuit-breaker: does nothing without :enabled true",
-                "{:health-check-defaults {:type :http}} | settings.health-check-defaults: a check by these never runs: write :health-check-enabled true under :settings, or give the proxy a :health-check",
+                "{:health-check-defaults {:type :http}} | settings.health-check-defaults: the default check never runs: write :health-check-enabled true under :settings, or give the proxy a :health-check",
             })
     void a_section_that_is_configured_but_not_enabled_causes_a_warning(String settings, String warning) {
         assertThat(ConfigFile.read("{:proxies []\n :settings " + settings + "}", "web.edn")
@@ -138,7 +138,7 @@ final class IneffectiveSettingsTest {
                         .warnings())
                 .singleElement()
                 .asString()
-                .startsWith("web.edn:1: settings.admin-api.allowed-origins[1]: matches no web page");
+                .startsWith("web.edn:1: settings.admin-api.allowed-origins[1]: is not a valid origin");
     }
 
     @ParameterizedTest
@@ -180,7 +180,7 @@ final class IneffectiveSettingsTest {
                 .isEqualTo(
                         expectsWarning
                                 ? java.util.List.of("web.edn:3: proxies[0].source-routes[0].source: " + source
-                                        + " is taken for a host name; if an address is meant, correct it")
+                                        + " is treated as a host name; if an address is meant, correct it")
                                 : java.util.List.of());
     }
 

@@ -133,7 +133,7 @@ class SetupModesTest extends SetupNetworkFixture {
         assertThat(read(dsrSetup.apply("10.9.0.1:443")).proxies().getFirst().directReturn())
                 .contains(DirectReturn.tunnel(0));
         assertThat(dsrSetup.apply("192.0.2.21:443").peerOptions().orElseThrow()).contains("--mode dsr");
-        assertThatThrownBy(() -> dsrSetup.apply("192.0.2.21:8443")).hasMessageEndingWith("give both the same");
+        assertThatThrownBy(() -> dsrSetup.apply("192.0.2.21:8443")).hasMessageEndingWith("use the same port");
     }
 
     private static Setup bgpSetup(Mode mode, String vip, String router) {

@@ -63,7 +63,8 @@ class ListUpdateTest {
     void an_access_list_with_an_invalid_line_is_refused() throws IOException {
         Path file = Files.writeString(directory.resolve("list"), "<html>\n");
 
-        assertThatThrownBy(() -> reload(file, "lb-2", OLDER_THAN_FILE)).hasMessageContaining("line 1 is no prefix");
+        assertThatThrownBy(() -> reload(file, "lb-2", OLDER_THAN_FILE))
+                .hasMessageContaining("line 1 is not a valid prefix");
     }
 
     @Test

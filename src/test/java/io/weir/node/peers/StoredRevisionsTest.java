@@ -95,7 +95,7 @@ class StoredRevisionsTest {
         Files.writeString(listFile, "198.51.100.0/244\n");
 
         assertThat(allowedPrefixes(start(false))).containsExactly(STAFF);
-        assertThat(start(false).listWarnings()).singleElement().asString().contains("line 1 is no prefix");
+        assertThat(start(false).listWarnings()).singleElement().asString().contains("line 1 is not a valid prefix");
     }
 
     @Test
@@ -121,7 +121,7 @@ class StoredRevisionsTest {
         listCache.write(List.of());
         assertThatThrownBy(() -> start(false))
                 .isInstanceOf(ConfigException.class)
-                .hasMessageContainingAll("revision 2", "line 1 is no prefix");
+                .hasMessageContainingAll("revision 2", "line 1 is not a valid prefix");
     }
 
     /**

@@ -42,7 +42,7 @@ class NodeFileTest {
     @CsvSource(delimiter = '|', textBlock = """
             192.0.2.9 | 192.0.2.9 | ''
             ''        | 192.0.2.1 | is empty
-            <html>    | 192.0.2.1 | line 1 is no prefix
+            <html>    | 192.0.2.1 | line 1 is not a valid prefix
                       | 192.0.2.1 | it does not exist
             """)
     void startup_falls_back_to_the_cached_access_list_if_the_list_file_is_invalid(
@@ -66,6 +66,6 @@ class NodeFileTest {
         Files.writeString(listFile, "<html>");
 
         assertThatThrownBy(() -> NodeFile.atStart(configFile, _ -> storedLists))
-                .hasMessageContaining("line 1 is no prefix");
+                .hasMessageContaining("line 1 is not a valid prefix");
     }
 }
