@@ -18,7 +18,7 @@ import java.util.Optional;
 /** The valid API keys. To compare keys in constant time, this class compares their fixed-length digests. */
 final class ApiKeys {
 
-    private static final String KEY_FORMAT = "a key is one line of at least 8 characters without blanks";
+    private static final String KEY_FORMAT = "a key is one line of at least 8 characters without spaces";
 
     /** The digest of the full-access API key; empty if that key is not configured. */
     private final byte[] full;

@@ -171,7 +171,7 @@ public record NodeAddress(
     /** Parses an API key. The error message says where the key came from, but never quotes the key. */
     private static String key(byte[] text, String origin) {
         String key = KeyFile.text(text);
-        refuseIf(!key.matches("[\\x21-\\x7e]+"), origin + " holds no key: a key is one line without blanks");
+        refuseIf(!key.matches("[\\x21-\\x7e]+"), origin + " holds no key: a key is one line without spaces");
         return key;
     }
 

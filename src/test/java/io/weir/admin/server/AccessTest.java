@@ -170,8 +170,8 @@ class AccessTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "short | rw------- | holds no key: a key is one line of at least 8 characters without blanks",
-                "two words here | rw------- | holds no key: a key is one line of at least 8 characters without blanks",
+                "short | rw------- | holds no key: a key is one line of at least 8 characters without spaces",
+                "two words here | rw------- | holds no key: a key is one line of at least 8 characters without spaces",
                 "good-enough | rw-r--r-- | can be read by everyone: chmod o=",
             })
     void a_bad_key_file_is_refused_with_path_and_reason(String text, String mode, String reason) throws IOException {

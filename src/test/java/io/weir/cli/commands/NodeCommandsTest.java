@@ -180,7 +180,7 @@ class NodeCommandsTest extends NodeCommandFixture {
         services.environment.put("WEIR_KEY", keyText);
         assertThat(run("status", "-v")).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString())
-                .contains("weir: WEIR_KEY holds no key: a key is one line without blanks\n")
+                .contains("weir: WEIR_KEY holds no key: a key is one line without spaces\n")
                 .doesNotContain("s3cret");
 
         Path file = directory.resolve("key");
