@@ -154,7 +154,7 @@ public final class FakeCommandServices implements CommandServices {
         @Override
         public List<Change> reload() {
             if (pinPath.equals(Path.of("/none"))) {
-                throw new CommandFailure(ExitCode.UNREACHABLE, "no weir runs on /none");
+                throw new CommandFailure(ExitCode.UNREACHABLE, "no node is running with the pin path /none");
             }
             return CHANGES;
         }

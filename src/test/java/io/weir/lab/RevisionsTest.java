@@ -319,7 +319,7 @@ class RevisionsTest {
                 () -> api(2, "status", "").contains("lb-1 has a different configuration"));
         assertThat(HOSTS[2].run("curl -sS http://127.0.0.1:9090/metrics"))
                 .contains("lb_outages{kind=\"config_differs\"} 1");
-        assertThat(weir(1, "cluster", "diff")).containsPattern("-> lb-2:\n.*mail.*\n.*-> its own file:\n.*mail");
+        assertThat(weir(1, "cluster", "diff")).containsPattern("-> lb-2:\n.*mail.*\n.*-> the local file:\n.*mail");
     }
 
     @Test

@@ -195,7 +195,8 @@ class RunningNodeTest {
 
             BadStartTest.assertRefused(
                     runCommand("status", "--pin-path", pinPath), 3, "nothing is pinned under " + pinPath);
-            BadStartTest.assertRefused(runCommand("reload", "--pin-path", pinPath), 3, "no weir runs on " + pinPath);
+            BadStartTest.assertRefused(
+                    runCommand("reload", "--pin-path", pinPath), 3, "no node is running with the pin path " + pinPath);
         }
 
         private void assertDetachRefused() {
@@ -204,7 +205,7 @@ class RunningNodeTest {
             assertThat(refused.errors())
                     .singleElement()
                     .asString()
-                    .startsWith("weir: this host has VIPs by VRRP (" + Site.VIP_V4 + " on front, " + Site.VIP_V6
+                    .startsWith("weir: this host holds VRRP VIPs (" + Site.VIP_V4 + " on front, " + Site.VIP_V6
                             + " on front), and their connections would end")
                     .contains("stop keepalived", "--force");
         }

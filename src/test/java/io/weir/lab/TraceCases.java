@@ -108,7 +108,7 @@ abstract class TraceCases {
             }
             return null;
         });
-        first.awaitLine(line -> line.contains("packets were left out"));
+        first.awaitLine(line -> line.contains("packets were not shown"));
         first.kill();
 
         weir.awaitNoTrace();

@@ -124,7 +124,7 @@ public record NodeAddress(
             URI url = new URI(given);
             if (url.getUserInfo() != null) {
                 throw CommandFailure.usage(
-                        "the address of an admin API has no user and no password: name the file of the key with --key-file");
+                        "the admin API URL must not contain a user or password: pass the API key with --key-file");
             }
             boolean isHttp = "http".equals(url.getScheme()) || "https".equals(url.getScheme());
             if (isHttp
@@ -161,10 +161,10 @@ public record NodeAddress(
         } catch (NoSuchFileException missing) {
             // Omit the caught exception, because it quotes the file name. The user may have entered the secret API key
             // as the file name by mistake.
-            throw CommandFailure.usage(origin + " cannot be read: it does not exist; name another one");
+            throw CommandFailure.usage(origin + " cannot be read: it does not exist; specify another file");
         } catch (IOException unreadable) {
             throw CommandFailure.usage(
-                    origin + " cannot be read: " + KeyFile.reason(unreadable) + "; name another one", unreadable);
+                    origin + " cannot be read: " + KeyFile.reason(unreadable) + "; specify another file", unreadable);
         }
     }
 

@@ -65,7 +65,7 @@ final class TrustedCertificates {
 
     private static CommandFailure unusable(Path file, Exception cause) {
         return CommandFailure.usage(
-                "the certificates in " + file + " cannot be used: " + KeyFile.reason(cause) + "; name a PEM file",
+                "the certificates in " + file + " cannot be used: " + KeyFile.reason(cause) + "; specify a PEM file",
                 cause);
     }
 

@@ -60,7 +60,7 @@ final class CheckCommand extends PrintingCommand {
             boolean usesRevisions =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             String summary = usesRevisions
-                    ? "this node's own settings; its proxies come from the revisions"
+                    ? "node settings only; its proxies come from the revisions"
                     : ConfigurationSummary.describe(desired);
             out().println(config + " is valid: " + summary);
             print("'weir run' would refuse it: ", configuration.errors());

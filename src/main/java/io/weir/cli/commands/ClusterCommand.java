@@ -86,7 +86,7 @@ final class ClusterCommand extends NodeCommand {
                 .collect(Collectors.joining(", "));
         out().println(nameOf.apply(cluster.nodeId().orElse("")) + " at "
                 + cluster.address().orElse("") + ", " + states + " in the cluster");
-        String prefix = cluster.status().equals("stood-back") ? "not taking part: " : "alone: ";
+        String prefix = cluster.status().equals("stood-back") ? "not participating: " : "not joined: ";
         cluster.trouble().ifPresent(problem -> out().println(prefix + problem));
         cluster.behind().ifPresent(reason -> out().println("not ready: " + reason));
         if (cluster.insecure()) {
@@ -95,7 +95,7 @@ final class ClusterCommand extends NodeCommand {
         List<String> oldPeers =
                 cluster.withoutForwardSecrecy().stream().map(nameOf).toList();
         if (!oldPeers.isEmpty()) {
-            out().println("links without forward secrecy: to " + String.join(", ", oldPeers)
+            out().println("no forward secrecy on the links to " + String.join(", ", oldPeers)
                     + "; upgrade them, then set :require-forward-secrecy true");
         }
         connectionTable(cluster.sync(), nameOf).printSection(out());
@@ -108,18 +108,18 @@ final class ClusterCommand extends NodeCommand {
 
     private static Table connectionTable(FlowsView sync, UnaryOperator<String> nameOf) {
         Table table = new Table("CONNECTIONS", "COUNT");
-        table.row("own, sent to peers", sync.own());
-        table.row("own, unprotected", sync.unprotected());
-        sync.shadowsByOwner().forEach((owner, count) -> table.row("of " + nameOf.apply(owner) + ", replicated", count));
-        table.row("taken over", sync.promoted());
-        table.row("lag p50, ms", String.format(Locale.ROOT, "%.1f", sync.lagP50Ms()));
-        table.row("lag p99, ms", String.format(Locale.ROOT, "%.1f", sync.lagP99Ms()));
+        table.row("local, replicating to peers", sync.own());
+        table.row("local, not yet replicated", sync.unprotected());
+        sync.shadowsByOwner().forEach((owner, count) -> table.row("replicated from " + nameOf.apply(owner), count));
+        table.row("taken over from peers", sync.promoted());
+        table.row("replication lag p50 (ms)", String.format(Locale.ROOT, "%.1f", sync.lagP50Ms()));
+        table.row("replication lag p99 (ms)", String.format(Locale.ROOT, "%.1f", sync.lagP99Ms()));
         return table;
     }
 
     private void showNodes() {
         JsonNode nodes = node().get("cluster/nodes");
-        Table table = new Table("NODE", "STATE", "SINCE", "ADDRESS", "SHADOWS", "IN SYNC");
+        Table table = new Table("NODE", "STATE", "SINCE", "ADDRESS", "REPLICAS", "IN SYNC");
         nodes.forEachEntry((id, json) -> {
             ClusterNodeView member = ViewReader.read(json, ClusterNodeView.class);
             String inSync = member.inSync() ? "yes" : "no";
@@ -142,7 +142,7 @@ final class ClusterCommand extends NodeCommand {
     private void printSummary(JsonNode diff) {
         DifferencesView view = ViewReader.read(diff, DifferencesView.class);
         for (String source : differences(view).keySet()) {
-            out().println(source + " differs from what this node serves: 'weir cluster diff' shows where");
+            out().println(source + " differs from this node's running configuration: 'weir cluster diff' shows where");
         }
     }
 
@@ -158,14 +158,14 @@ final class ClusterCommand extends NodeCommand {
             int peers = view.peers().size();
             out().println(
                             peers == 0
-                                    ? "no peer was compared, because none responds; this node's configuration matches its file or revision"
+                                    ? "no peer responded; this node's configuration matches its file or revision"
                                     : "no difference; compared with " + Plural.of(peers, "peer"));
         }
     }
 
     private static Map<String, List<Change>> differences(DifferencesView view) {
         Map<String, List<Change>> diffs = new LinkedHashMap<>(view.peers());
-        diffs.put("its own file", view.unsaved());
+        diffs.put("the local file", view.unsaved());
         diffs.values().removeIf(List::isEmpty);
         return diffs;
     }

@@ -113,7 +113,7 @@ final class ConnectionRows {
         if (failures.connections().isEmpty()) {
             out.println("no failed connections are recorded");
         } else {
-            new Table("TIME", "PROTOCOL", "CLIENT", "VIP", "PROXY", "TARGET", "WHY")
+            new Table("TIME", "PROTOCOL", "CLIENT", "VIP", "PROXY", "TARGET", "REASON")
                     .rows(failures.connections(), ConnectionRows::cells)
                     .print(out);
             out.println();

@@ -118,7 +118,7 @@ final class HealthCommand extends NodeCommand {
                 ? node().post(NodeClient.path("health", proxy, target, "check"))
                 : node().post("checks", request);
         CheckView result = ViewReader.read(response, CheckView.class);
-        String failure = result.made() ? "failed" : "not made";
+        String failure = result.made() ? "failed" : "not run";
         String outcome = result.success() ? "passed" : failure;
         String latency =
                 result.latencyMs().map(millis -> " in " + millis + " ms").orElse("");

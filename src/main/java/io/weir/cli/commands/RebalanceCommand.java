@@ -69,8 +69,8 @@ final class RebalanceCommand extends NodeCommand {
         }
         if (!streamProgress(path + "?rate=" + rate + "&max-resets=" + plan.planned())) {
             throw CommandFailure.failed(
-                    "the connection to the node was lost, which ends the resets; if its process has died, start it"
-                            + " to end the steering too; --dry-run shows what is left");
+                    "the connection to the node was lost, so the resets have stopped; if the node crashed, start it"
+                            + " to restore normal balancing; --dry-run shows what is left");
         }
     }
 

@@ -42,7 +42,7 @@ final class RevisionCommands {
                     if (isDone) {
                         Files.delete(file);
                     } else {
-                        note("your text is kept in " + file + "; you can pass it to 'weir apply'");
+                        note("your edits are saved in " + file + "; you can pass it to 'weir apply'");
                     }
                 }
             } catch (IOException e) {

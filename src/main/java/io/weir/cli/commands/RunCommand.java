@@ -85,7 +85,7 @@ final class RunCommand extends CliCommand {
                             ? "stopped, and the data path is detached"
                             : "stopped; the data path continues forwarding until 'weir detach'");
         } catch (ExecutionException e) {
-            log.debug("stopped without having started", e);
+            log.debug("stopped before startup completed", e);
         } catch (TimeoutException | InterruptedException e) {
             log.warn("stopped during startup, so the data path may be incomplete; start again, or run 'weir detach'");
         }

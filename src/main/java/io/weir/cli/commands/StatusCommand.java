@@ -79,7 +79,7 @@ final class StatusCommand extends PrintingCommand {
             targets.row(row.targetId(), volume.active(), row.opened(), volume.bytesToTarget(), volume.bytesToClient());
         }
         targets.printSection(out);
-        new Table("TLS HELLOS OF", "OUTCOME", "CONNECTIONS")
+        new Table("PROXY", "SNI RESULT", "CONNECTIONS")
                 .rows(
                         status.hellos(),
                         row -> List.of(String.join(",", row.listeners()), row.outcome(), row.connections()))

@@ -29,7 +29,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(name = "trace", description = """
-        Show packets live as they pass the data path
+        Trace packets through the data path
 
         Shows each packet before and after, with the verdict and its reason. Unlike tcpdump, it works in every XDP \
         mode. It shows at most 1,000 packets a second and counts the rest. It needs the full-access key, and only \
@@ -111,7 +111,7 @@ final class TraceCommand extends NodeCommand {
             long total = reportedOmitted.get();
             if (total > omitted) {
                 String packets = Plural.of(total - omitted, "packet was", "packets were");
-                note(omitted < 0 ? "tracing; Ctrl-C ends it" : packets + " left out; narrow the filter");
+                note(omitted < 0 ? "tracing; Ctrl-C ends it" : packets + " not shown; narrow the filter");
             }
             omitted = total;
             return true;

@@ -82,7 +82,7 @@ public final class Demo implements AutoCloseable {
         out.println(INTRODUCTION);
         setUp();
         DemoProcess weir = startWeir();
-        printPassed("weir forwards, in its own process (" + weir.pid() + "); the packets stay in the kernel");
+        printPassed("weir is running (PID " + weir.pid() + "); the packets stay in the kernel");
         checkDistribution();
         stopWeir(restartWeir(weir));
         out.println();

@@ -79,7 +79,7 @@ public final class DataPathChecks {
             }
         });
         return names.stream()
-                .map(name -> problem(name + " has no target that takes connections: 'weir status' shows why"))
+                .map(name -> problem(name + " has no available target: 'weir status' shows why"))
                 .toList();
     }
 

@@ -167,7 +167,7 @@ public final class Doctor {
         List<Finding> results = HostRequirements.examine(desired, !keysUnreadable);
         findings.addAll(results);
         if (isPrivileged && results.stream().noneMatch(finding -> finding.level() == Finding.Level.PROBLEM)) {
-            findings.add(good("interfaces and key files are there, and the firewall lets the services work"));
+            findings.add(good("the interfaces and key files exist, and the firewall does not block the services"));
         }
     }
 

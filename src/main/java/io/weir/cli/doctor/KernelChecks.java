@@ -54,7 +54,7 @@ public record KernelChecks(Path root) {
         neighbours("ipv4", "arp_cache").ifPresent(findings::add);
         neighbours("ipv6", "ndisc_cache").ifPresent(findings::add);
         readNumber("proc/sys/net/netfilter/nf_conntrack_count", "(\\d+)", 10)
-                .flatMap(used -> sysctl("connections that the firewall tracks", used, "net.netfilter.nf_conntrack_max"))
+                .flatMap(used -> sysctl("conntrack entries", used, "net.netfilter.nf_conntrack_max"))
                 .ifPresent(findings::add);
         memory().ifPresent(findings::add);
         nodePid.flatMap(this::openFiles).ifPresent(findings::add);
@@ -77,7 +77,7 @@ public record KernelChecks(Path root) {
     }
 
     private Optional<Finding> memory() {
-        String fix = "add some, or lower :max-connections";
+        String fix = "add memory, or lower :max-connections";
         return readNumber("proc/meminfo", "MemTotal: *(\\d+)", 10)
                 .flatMap(total -> readNumber("proc/meminfo", "MemAvailable: *(\\d+)", 10)
                         .map(free -> usage("MB of memory", (total - free) >> 10, total >> 10, fix)));

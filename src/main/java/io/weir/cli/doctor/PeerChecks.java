@@ -69,7 +69,7 @@ public final class PeerChecks {
         IpAddress bind = cluster.bindAddress();
         String loopback = bind.family() == Family.V4 ? "127.0.0.1" : "::1";
         PeerAddress self = new PeerAddress(bind.isUnspecified() ? loopback : bind.toString(), cluster.bindPort());
-        String stale = "the weir on this host has not loaded the current keys of its keyring: weir reload";
+        String stale = "the local node has not loaded the current keys of its keyring: weir reload";
         return switch (TestHandshake.probe(self, bind, security)) {
             case TestHandshake.Success reply -> reply.hasFirstKey() ? List.of() : List.of(warning(stale));
             case TestHandshake.Refused refused ->
@@ -78,7 +78,7 @@ public final class PeerChecks {
                                 ? stale
                                 : "this host's " + self + " " + refused.reason()));
             case TestHandshake.Unreachable unreachable ->
-                List.of(warning("the weir on this host does not answer at " + self + " (" + unreachable.reason()
+                List.of(warning("the local node does not answer at " + self + " (" + unreachable.reason()
                         + "): if :cluster has changed, systemctl restart weir"));
         };
     }

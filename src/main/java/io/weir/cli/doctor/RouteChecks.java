@@ -103,8 +103,8 @@ record RouteChecks(
         if (vrrp.isBackupFor(backend.proxy(), addresses)) {
             return anyReturned && vrrp.isBackupOfAll()
                     ? problem(backend + " answers clients through this host, which is the backup: "
-                            + "make the address that moves with the VIP its default gateway")
-                    : good(backend + " is reached; 'weir doctor' on the node with the VIP can test its return route");
+                            + "make the floating gateway address its default gateway")
+                    : good(backend + " is reachable; 'weir doctor' on the node with the VIP can test its return route");
         }
         if (set.clients().isEmpty()) {
             return untestable(backend, "this host has neither a default route nor another network for clients");
@@ -117,7 +117,7 @@ record RouteChecks(
     private Finding misrouted(Backend backend, List<IpAddress> clients, boolean anyReturned) {
         String text = backend + " answers clients such as " + clients.getFirst()
                 + " through another router, or not at all: make "
-                + (vrrp.isUsed() ? "the address that moves with the VIP" : "this host")
+                + (vrrp.isUsed() ? "the floating gateway address" : "this host")
                 + " its default gateway; 'ip route get " + clients.getFirst() + "' on the backend shows the route";
         // The backend's replies bypass this host. That is only a warning if it may be intended:
         // - Its replies to other clients do pass through this host.

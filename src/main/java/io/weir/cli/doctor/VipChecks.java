@@ -194,7 +194,7 @@ public record VipChecks(Desired desired, List<IfAddress> addresses) {
                 findings.add(missingVip(vip, proxy, file));
             }
         });
-        findings.add(warning("weir does not know which host has the VIPs, and weir-vips moves no new VIP: set"
+        findings.add(warning("weir does not know which host has the VIPs, and weir-vips cannot manage new VIPs: set"
                 + " :vrrp-notify-fifo, and vrrp_notify_fifo in " + file.path() + " (docs/high-availability.md)"));
         findings.addAll(KEEPALIVED_HOST.missingScripts(file));
         findings.addAll(KEEPALIVED_HOST.selinux(file));
@@ -231,14 +231,15 @@ public record VipChecks(Desired desired, List<IfAddress> addresses) {
             VipRole role = roles.get(instance);
             if (role == null) {
                 findings.add(warning("weir does not know the role of the VRRP instance " + instance + ", so an address"
-                        + " that was added by hand is not seen: start weir, or if it runs, see 'weir status'"));
+                        + " that was added by hand cannot be detected: start weir, or if it runs, see 'weir status'"));
                 return;
             }
             misplaced(address, instance, role).ifPresent(findings::add);
             if (role instanceof VipRole.Fault
                     && !StandbyFile.of(desired.settings().pinPath()).exists()) {
-                findings.add(problem("the VRRP instance " + instance + " has a fault, so this host takes no VIP:"
-                        + " 'weir ready' or 'journalctl -u keepalived' shows why"));
+                findings.add(
+                        problem("the VRRP instance " + instance + " is in the FAULT state, so this host takes no VIP:"
+                                + " 'weir ready' or 'journalctl -u keepalived' shows why"));
             }
         });
         return findings.stream().distinct().toList();
@@ -259,8 +260,8 @@ public record VipChecks(Desired desired, List<IfAddress> addresses) {
                     + ", whose variables and conditions weir does not expand: check that a virtual_ipaddress lists it");
         }
         String text = subject + " is missing in " + file.path()
-                + ", so it does not move: add it to virtual_ipaddress on each node, and restart keepalived";
-        return isOnLink(vip) ? problem(text) : warning(text + ", unless it is routed to an address that moves");
+                + ", so it does not fail over: add it to virtual_ipaddress on each node, and restart keepalived";
+        return isOnLink(vip) ? problem(text) : warning(text + ", unless it is routed to a floating address");
     }
 
     private Optional<Finding> misplaced(IpAddress address, String instance, VipRole role) {

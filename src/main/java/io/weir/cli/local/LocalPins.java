@@ -45,8 +45,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     }
 
     private CommandFailure noNodeError() {
-        return CommandFailure.unreachable(
-                "no weir runs on " + pinPath + ": start it with 'weir run', or name the place with --pin-path");
+        return CommandFailure.unreachable("no node is running with the pin path " + pinPath
+                + ": start it with 'weir run', or specify another --pin-path");
     }
 
     @Override
@@ -90,7 +90,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
     private void requireNoVips() {
         List<String> vips = HeldVips.read(pinPath);
         if (!vips.isEmpty()) {
-            throw new IllegalStateException("this host has VIPs by VRRP (" + String.join(", ", vips)
+            throw new IllegalStateException("this host holds VRRP VIPs (" + String.join(", ", vips)
                     + "), and their connections would end with the data path: run 'weir standby' or stop keepalived first, so that they"
                     + " continue on another node; --force ends them");
         }

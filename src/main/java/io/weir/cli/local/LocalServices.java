@@ -176,7 +176,7 @@ public final class LocalServices implements CommandServices {
 
     private static Configuration withHostNameWarnings(Configuration loaded) {
         List<String> warnings = TrialPlan.errorWithNames(loaded.desired()).stream()
-                .map(line -> "'weir run' would refuse it if each host name had an address of its own: " + line)
+                .map(line -> "'weir run' would refuse it if each host name resolved to a different address: " + line)
                 .toList();
         return loaded.with(loaded.desired(), warnings, List.of());
     }

@@ -11,7 +11,7 @@ public final class DrainRows {
     private DrainRows() {}
 
     public static void print(List<DrainView> drains, PrintWriter out) {
-        Table table = new Table("DRAIN OF", "PROXY", "STATUS", "LEFT", "AT START", "TIME", "OF");
+        Table table = new Table("TARGET", "PROXY", "DRAIN STATUS", "REMAINING", "INITIAL", "ELAPSED", "TIMEOUT");
         for (DrainView drain : drains) {
             table.row(
                     drain.targetId(),
@@ -25,7 +25,7 @@ public final class DrainRows {
         table.print(out);
         String peers = peersStillCounting(drains);
         if (!peers.isEmpty()) {
-            out.println("not counted yet: the connections at " + peers);
+            out.println("waiting for connection counts from " + peers);
         }
     }
 
@@ -34,9 +34,9 @@ public final class DrainRows {
                 drains.stream().mapToLong(DrainView::currentConnections).max().orElse(0);
         String peers = peersStillCounting(drains);
         if (!peers.isEmpty()) {
-            return remaining + " left so far; still counting at " + peers;
+            return remaining + " or more left; waiting for connection counts from " + peers;
         }
-        return remaining == 0 ? "the remaining connections are being counted" : remaining + " left";
+        return remaining == 0 ? "counting the remaining connections" : remaining + " left";
     }
 
     private static String peersStillCounting(List<DrainView> drains) {

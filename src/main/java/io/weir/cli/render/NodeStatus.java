@@ -84,14 +84,14 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
         printProblems(out);
         printPools(out);
         printAddresses(out);
-        new Table("TLS HELLOS OF", "OUTCOME", "CONNECTIONS")
+        new Table("PROXY", "SNI RESULT", "CONNECTIONS")
                 .rows(node.hellos(), row -> List.of(row.proxyName(), row.outcome(), row.connections()))
                 .printSection(out);
         new Table("OTHER PACKETS", "VERDICT", "PACKETS")
                 .rows(node.verdicts(), row -> List.of(row.reason(), row.verdict(), row.packets()))
                 .printSection(out);
         if (verbose) {
-            Table interfaces = new Table("INTERFACE", "ATTACHED", "WHY");
+            Table interfaces = new Table("INTERFACE", "ATTACHED", "REASON");
             for (var row : node.interfaces()) {
                 interfaces.row(row.name(), row.mode().map(TextFormat::label).orElse("no"), row.why());
             }
@@ -121,13 +121,13 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
 
     private void printPools(PrintWriter out) {
         out.println();
-        PoolTables tables = new PoolTables(List.of("WEIGHT", "EFFECTIVE", "ACTIVE", "HEALTH", "WHY"));
+        PoolTables tables = new PoolTables(List.of("WEIGHT", "EFFECTIVE", "ACTIVE", "HEALTH", "REASON"));
         for (PoolView pool : summary.pools()) {
             String title = PoolTables.title(pool.proxyName(), pool.source(), pool.sniHostname());
             tables.add(title, pool.targets(), NodeStatus::cells);
         }
         tables.print(out);
-        new Table("FAILED CONNECTIONS OF", "TARGET", "WHY", "CONNECTIONS")
+        new Table("PROXY", "TARGET", "REASON", "FAILED CONNECTIONS")
                 .rows(
                         summary.failures(),
                         row -> List.of(row.proxyName(), row.targetId().orElse("-"), row.failure(), row.connections()))
@@ -136,7 +136,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
             out.println("these are totals since the last reboot or 'weir detach'");
             out.println("'weir connections --failed' lists the latest, and explains each reason");
         }
-        Table circuits = new Table("CIRCUIT OF", "PROXY", "STATE", "SINCE", "WHY");
+        Table circuits = new Table("TARGET", "PROXY", "CIRCUIT BREAKER", "SINCE", "REASON");
         for (CircuitView row : summary.circuits()) {
             String since = TextFormat.duration(row.sinceMs());
             circuits.row(row.targetId(), row.proxyName(), TextFormat.label(row.state()), since, row.why());
@@ -163,10 +163,10 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
         new Table("VRRP INSTANCE", "ROLE", "SINCE")
                 .rows(node.vips(), row -> List.of(row.instance(), row.role(), TextFormat.duration(row.sinceMs())))
                 .printSection(out);
-        new Table("VIP", "ANNOUNCED", "WHY")
+        new Table("VIP", "ANNOUNCED", "REASON")
                 .rows(node.announcements(), row -> List.of(row.vip(), row.announced() ? "yes" : "no", row.why()))
                 .printSection(out);
-        new Table("SOURCE PREFIX", "ANNOUNCED", "WHY")
+        new Table("SOURCE PREFIX", "ANNOUNCED", "REASON")
                 .rows(
                         node.sourceAnnouncements(),
                         row -> List.of(row.prefix(), row.announced() ? "yes" : "no", row.why()))
@@ -176,7 +176,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
             sessions.row(row.name(), row.neighbor(), row.state(), row.exported().size());
         }
         sessions.printSection(out);
-        new Table("SOURCE ADDRESS", "PROXY", "TARGETS", "WHY")
+        new Table("SOURCE ADDRESS", "PROXY", "TARGETS", "REASON")
                 .rows(
                         node.sources(),
                         row -> List.of(row.address().orElse("-"), row.proxyName(), row.targets(), row.why()))

@@ -64,7 +64,8 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
 
     private String noTargetLine() {
         return failedWithoutTargetPerSec.entrySet().stream()
-                .map(proxy -> TextFormat.count(proxy.getValue()) + "/s of " + proxy.getKey() + " fail without a target")
+                .map(proxy -> proxy.getKey() + ": " + TextFormat.count(proxy.getValue())
+                        + " failures/s before target selection")
                 .collect(Collectors.joining(", "));
     }
 
@@ -75,7 +76,7 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
 
     private static Table table(List<TopRow> rows) {
         Table table = new Table(
-                "PROXY", "TARGET", "EFFECTIVE", "NEW/s", "FAIL/s", "ACTIVE", "PKT/s", "TO B/s", "FROM B/s", "WHY");
+                "PROXY", "TARGET", "EFFECTIVE", "NEW/s", "FAIL/s", "ACTIVE", "PKT/s", "TO B/s", "FROM B/s", "REASON");
         for (TopRow row : rows) {
             table.row(
                     row.proxyName(),

@@ -177,7 +177,7 @@ public final class Switchover {
     }
 
     public List<String> stepsAfterJoining() {
-        return steps("This host takes its services from the cluster, and not from its own file of "
+        return steps("This host takes its services from the cluster, and not from the local configuration of "
                 + imported.dialect().program() + ". 'weir history current' prints them.");
     }
 

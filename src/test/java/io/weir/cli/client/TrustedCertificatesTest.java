@@ -123,7 +123,7 @@ class TrustedCertificatesTest {
         assertThat(run("ready", "--ca-file", file("empty.pem").toString())).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString())
                 .isEqualTo("weir: the certificates in " + file("empty.pem")
-                        + " cannot be used: the file has no certificate; name a PEM file\n");
+                        + " cannot be used: the file has no certificate; specify a PEM file\n");
     }
 
     @Test

@@ -33,19 +33,19 @@ class ClusterCommandTest extends NodeCommandFixture {
                 .contains(
                         "lb-1 at 10.0.0.1:7946, 3 alive in the cluster",
                         "insecure: anyone who can reach the cluster port can join; set :keyring-file",
-                        "links without forward secrecy: to lb-3; upgrade them, then set :require-forward-secrecy true",
-                        "own, unprotected         3",
-                        "of lb-2, replicated     40",
-                        "taken over               5",
-                        "lag p99, ms            7.0",
+                        "no forward secrecy on the links to lb-3; upgrade them, then set :require-forward-secrecy true",
+                        "local, not yet replicated        3",
+                        "replicated from lb-2            40",
+                        "taken over from peers            5",
+                        "replication lag p99 (ms)       7.0",
                         "wrong_key               2");
         assertThat(run("cluster", "nodes")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines())
                 .containsExactly(
-                        "NODE  STATE  SINCE       ADDRESS        SHADOWS  IN SYNC",
-                        "lb-1  alive  1 min 30 s  10.0.0.1:7946        -  this node",
-                        "lb-2  alive  1 min 30 s  10.0.0.2:7946       40  yes",
-                        "lb-3  alive  1 min 30 s  10.0.0.3:7946        0  no");
+                        "NODE  STATE  SINCE       ADDRESS        REPLICAS  IN SYNC",
+                        "lb-1  alive  1 min 30 s  10.0.0.1:7946         -  this node",
+                        "lb-2  alive  1 min 30 s  10.0.0.2:7946        40  yes",
+                        "lb-3  alive  1 min 30 s  10.0.0.3:7946         0  no");
         assertThat(runJson("cluster", "nodes", "--json").at("/lb-2/state").asText())
                 .isEqualTo("alive");
         assertThat(run("cluster", "sync")).isEqualTo(ExitCode.DONE);

@@ -152,7 +152,7 @@ class NodeCommandsTest extends NodeCommandFixture {
             assertThat(run("status")).isEqualTo(ExitCode.DONE);
             services.environment.put("WEIR_KEY_FILE", directory.resolve("none").toString());
             assertThat(run("status")).isEqualTo(ExitCode.USAGE);
-            assertThat(err.toString()).contains("none cannot be read: it does not exist; name another one");
+            assertThat(err.toString()).contains("none cannot be read: it does not exist; specify another file");
             services.environment.keySet().retainAll(List.of("WEIR_URL"));
             services.files.put("node.edn", configWithAdminApi(":api-key-file \"" + file + "\""));
             assertThat(run("status", "-c", "node.edn")).isEqualTo(ExitCode.DONE);

@@ -67,7 +67,7 @@ class ReloadCommandsTest extends NodeCommandFixture {
         assertThat(err.toString()).isEmpty();
 
         assertThat(run("reload", "--pin-path", "/none")).isEqualTo(ExitCode.UNREACHABLE);
-        assertThat(err.toString()).isEqualTo("weir: no weir runs on /none\n");
+        assertThat(err.toString()).isEqualTo("weir: no node is running with the pin path /none\n");
     }
 
     @Test

@@ -34,7 +34,7 @@ class StatusCommandsTest extends NodeCommandFixture {
         assertThat(run("status")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .containsPattern("web, server name api.example.com\n.*\n  10.0.0.9:443 ")
-                .containsPattern("TLS HELLOS OF .*\nweb +routed +41\nweb +unknown_name +2\n\n");
+                .containsPattern("PROXY +SNI RESULT .*\nweb +routed +41\nweb +unknown_name +2\n\n");
         assertThat(runJson("status", "--json").at("/hellos/0/connections").asLong())
                 .isEqualTo(41);
     }
@@ -50,7 +50,7 @@ class StatusCommandsTest extends NodeCommandFixture {
         assertThat(out.toString().lines())
                 .contains(
                         "web",
-                        "  TARGET         WEIGHT  EFFECTIVE  ACTIVE  HEALTH       WHY",
+                        "  TARGET         WEIGHT  EFFECTIVE  ACTIVE  HEALTH       REASON",
                         "  10.0.0.1:8080      70          0      12  forced down  administratively down",
                         "  10.0.0.2:8080      30        100      12  unknown      took over from disabled",
                         "                                                         targets",
@@ -77,8 +77,8 @@ class StatusCommandsTest extends NodeCommandFixture {
         assertThat(out.toString().lines())
                 .containsSequence(
                         "",
-                        "FAILED CONNECTIONS OF  TARGET  WHY     CONNECTIONS",
-                        "web                    -       denied            4",
+                        "PROXY  TARGET  REASON  FAILED CONNECTIONS",
+                        "web    -       denied                   4",
                         "these are totals since the last reboot or 'weir detach'");
     }
 
@@ -101,7 +101,7 @@ class StatusCommandsTest extends NodeCommandFixture {
 
             assertThat(statusWithoutTimes())
                     .isEqualTo(expected)
-                    .contains("0 of 20", "forced down", "server name", "FAILED CONNECTIONS", "CIRCUIT OF");
+                    .contains("0 of 20", "forced down", "server name", "FAILED CONNECTIONS", "CIRCUIT BREAKER");
         } finally {
             olderNode.stop(0);
         }
@@ -146,7 +146,7 @@ class StatusCommandsTest extends NodeCommandFixture {
     @Test
     void verbose_status_lists_the_interfaces() {
         assertThat(run("status", "-v")).isEqualTo(ExitCode.DONE);
-        assertThat(out.toString()).contains("\nINTERFACE  ATTACHED  WHY\neth0       native    the driver has it\n");
+        assertThat(out.toString()).contains("\nINTERFACE  ATTACHED  REASON\neth0       native    the driver has it\n");
     }
 
     @Test

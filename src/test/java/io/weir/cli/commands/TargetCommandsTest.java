@@ -40,7 +40,7 @@ class TargetCommandsTest extends NodeCommandFixture {
         assertThat(run("undrain", FIRST_TARGET.toString())).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).isEqualTo("10.0.0.1:8080 gets new connections again\n");
         assertThat(run("status")).isEqualTo(ExitCode.DONE);
-        assertThat(out.toString()).contains("as configured").doesNotContain("DRAIN OF", "drained");
+        assertThat(out.toString()).contains("as configured").doesNotContain("DRAIN STATUS", "drained");
     }
 
     @Test
@@ -116,15 +116,16 @@ class TargetCommandsTest extends NodeCommandFixture {
         assertThat(run("drain", FIRST_TARGET.toString())).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .containsPattern("10.0.0.1:8080 +web +draining +0 +0 ")
-                .endsWith("\nnot counted yet: the connections at lb-2, lb-3\n");
+                .endsWith("\nwaiting for connection counts from lb-2, lb-3\n");
 
         assertThat(run("undrain", FIRST_TARGET.toString())).isEqualTo(ExitCode.DONE);
         assertThat(run("drain", FIRST_TARGET.toString(), "--wait", "--timeout", "1"))
                 .isEqualTo(ExitCode.FAILED);
         assertThat(out.toString())
-                .startsWith("10.0.0.1:8080 gets no new connections; 0 left so far; still counting at lb-2, lb-3\n")
+                .startsWith(
+                        "10.0.0.1:8080 gets no new connections; 0 or more left; waiting for connection counts from lb-2, lb-3\n")
                 .containsPattern("web +timeout +0 ")
-                .endsWith("\nnot counted yet: the connections at lb-2, lb-3\n");
+                .endsWith("\nwaiting for connection counts from lb-2, lb-3\n");
     }
 
     @Test

@@ -26,7 +26,7 @@ class DemoLabTest {
     @Tag("slow")
     void a_demo_that_is_interrupted_leaves_nothing_behind() throws Exception {
         try (Program demo = startDemo()) {
-            demo.awaitOutput("weir forwards").signal("INT");
+            demo.awaitOutput("weir is running (PID").signal("INT");
             demo.exitCode();
         }
         assertCleanedUp();

@@ -111,7 +111,7 @@ class DoctorBackendsTest {
                 .containsExactly(
                         "PROBLEM there is no route to the backend 10.9.0.1:80 of web",
                         "PROBLEM the backend 10.0.0.1:80 of web answers clients through this host, which is the backup",
-                        "GOOD the backend 10.0.0.2:80 of web is reached; 'weir doctor' on the node with the VIP can test its return route",
+                        "GOOD the backend 10.0.0.2:80 of web is reachable; 'weir doctor' on the node with the VIP can test its return route",
                         "PROBLEM the backend 10.0.0.9:80 of web does not answer ARP");
         assertThat(checks.unreachable())
                 .containsExactlyInAnyOrder(List.of("web", "10.9.0.1:80"), List.of("web", "10.0.0.9:80"));

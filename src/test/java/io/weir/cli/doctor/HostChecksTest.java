@@ -45,8 +45,8 @@ class HostChecksTest {
                 .containsExactly(
                         warning(
                                 "900 of 1000 ipv4 neighbours are in use: sysctl -w net.ipv4.neigh.default.gc_thresh3=2000"),
-                        good("899 of 1000 connections that the firewall tracks are in use"),
-                        warning("99 of 100 MB of memory are in use: add some, or lower :max-connections"),
+                        good("899 of 1000 conntrack entries are in use"),
+                        warning("99 of 100 MB of memory are in use: add memory, or lower :max-connections"),
                         warning("1 of 1 open files of weir is in use: raise LimitNOFILE with 'systemctl edit weir'"));
     }
 

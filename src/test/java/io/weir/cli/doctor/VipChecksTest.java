@@ -49,7 +49,7 @@ class VipChecksTest {
             include */*.vips       | BACKUP | 192.0.2.1  | ''
             192.0.2.80             | BACKUP | 192.0.2.80 | PROBLEM .* ip address del 192.0.2.80/24 dev eth0.*
             192.0.2.80             | MASTER | 192.0.2.1  | PROBLEM this host lacks 192.0.2.80 .*
-            192.0.2.80             | FAULT  | 192.0.2.1  | PROBLEM .* has a fault.*
+            192.0.2.80             | FAULT  | 192.0.2.1  | PROBLEM .* is in the FAULT state.*
             192.0.2.80             | none   | 192.0.2.80 | WARNING weir does not know the role .*
             ! 192.0.2.80           | BACKUP | 192.0.2.1  | PROBLEM the VIP 192.0.2.80 of web is missing .*
             192.0.2.8              | BACKUP | 10.0.0.1   | WARNING .* unless it is routed .*

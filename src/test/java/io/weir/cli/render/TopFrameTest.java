@@ -81,7 +81,7 @@ class TopFrameTest {
                         "head",
                         "15 new/s, 9 active, 6.5 kB/s to targets, 0 B/s from them",
                         "",
-                        "PROXY  TARGET  EFFECTIVE  NEW/s  FAIL/s  ACTIVE  PKT/s  TO B/s  FROM B/s  WHY",
+                        "PROXY  TARGET  EFFECTIVE  NEW/s  FAIL/s  ACTIVE  PKT/s  TO B/s  FROM B/s  REASON",
                         "a      t1             50     10       0       1      5   4.5 k         0  as configured",
                         "a      t2             50      5       0       5     20       1         0  as configured",
                         "b      t3             50      0       0       3     10   2.0 k         0  as configured");
@@ -105,7 +105,7 @@ class TopFrameTest {
         TopFrame frame = frame(sampleWithFailures(10, 4, 1), sampleWithFailures(12, 18, 7));
         assertThat(frame.lines("head", TopRow.Order.NEW, false, 100, 24))
                 .anyMatch(line -> line.matches("a +t1 +50 +0 +7 +1 .*"))
-                .anyMatch(line -> line.contains("3/s of b fail without a target"));
+                .anyMatch(line -> line.contains("b: 3 failures/s before target selection"));
     }
 
     private static Sample sampleWithFailures(long seconds, int targetFailures, int noTargetFailures)
