@@ -12,15 +12,9 @@
 #include "select/pool.h"
 #include "unconfirmed.h"
 
-/*
- * If the selected target cannot serve a client, Weir searches this many Maglev slots for another target. That is enough
- * to succeed 70% of the time even if only one slot in 100 holds a usable target.
- */
+/* How many more Maglev slots to try if the selected target is unusable. */
 #define OTHER_SLOTS 128
-/*
- * When the selected target cannot serve a client, Weir first searches the Maglev table for another one. If that fails,
- * it tries up to this many targets from the group's member list.
- */
+/* As a last resort, Weir tries a group's targets one by one. It gives up after this many. */
 #define OTHER_MEMBERS 16
 
 #define NO_TARGET -1
@@ -30,10 +24,7 @@ static __always_inline const struct target *target_at(__u32 index)
 	return bpf_map_lookup_elem(&targets, &index);
 }
 
-/*
- * Returns the index of the nth target to try if the chosen target is unusable, or -1 if there is none to try. The first
- * OTHER_SLOTS tries use the Maglev slots after the chosen slot. Later tries use the group's member list.
- */
+/* Returns the index of the nth fallback target, or -1 if there is none. */
 __noinline int nth_other_target(struct choice *choice, __u32 n)
 {
 	if (!choice)
@@ -42,12 +33,7 @@ __noinline int nth_other_target(struct choice *choice, __u32 n)
 				  nth_member(choice->slice.offset, choice->slice.size, n);
 }
 
-/*
- * Whether the target can serve this client. For example, plain NAT fails if both run on the same server, because the
- * replies would bypass Weir.
- *
- * The function is global so that the BPF verifier checks it only once, even though it is called in a loop.
- */
+/* Whether the target can serve this client. The function is global, so that the BPF verifier checks it only once. */
 __noinline bool target_can_answer(struct scratch *scratch, __u32 index)
 {
 	const struct target *target = target_at(index);
@@ -55,11 +41,7 @@ __noinline bool target_can_answer(struct scratch *scratch, __u32 index)
 	return scratch && target && mode_can_answer(scratch->service.flags, target, scratch->packet.key.source);
 }
 
-/*
- * Finds a replacement for a selected target that runs on the client's own host. That target is unusable, because its
- * replies would bypass Weir. The search order is fixed, so that all nodes find the same replacement: first the
- * following Maglev slots, then the group's member list.
- */
+/* Finds a target that is not on the client's host. The search order is fixed, so all nodes choose the same target. */
 __noinline int select_other_than_client(struct scratch *scratch)
 {
 	if (!scratch)

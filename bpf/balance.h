@@ -30,10 +30,7 @@ static __always_inline enum step find_flow(hook_context *context, struct scratch
 	if (step == STEP_TRACK_CONFIRMED_REPLY)
 		step = track_confirmed_reply(context, scratch);
 
-	/*
-	 * A packet without a confirmed flow may belong to a half-open flow or to a replica of a peer's flow. Otherwise
-	 * it opens a new flow or is refused.
-	 */
+	/* If no flow was found, try the half-open flows and the flows copied from peers. */
 	if (step == STEP_FIND_UNCONFIRMED_REPLY)
 		step = find_unconfirmed_reply(context, scratch);
 	if (step == STEP_FIND_UNCONFIRMED_REQUEST && !egress)
@@ -57,10 +54,7 @@ static __always_inline enum step begin_flow(hook_context *context, struct scratc
 	return step;
 }
 
-/*
- * Processes a packet, starting at the given step, and returns its verdict. At egress, only replies are translated.
- * "egress" is a compile-time constant, so the egress program omits the steps for clients' packets.
- */
+/* Processes a packet from the given step on, and returns its verdict. "egress" must be a compile-time constant. */
 static __always_inline int balance_from(hook_context *context, struct scratch *scratch, enum step step, bool egress)
 {
 	if (step == STEP_FIND_CONFIRMED)

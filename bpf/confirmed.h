@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The steps of balance() that track the state of a confirmed flow, that is, a flow whose handshake has completed.
+ * Connection tracking after the handshake.
  *
- * If a flow's target becomes unavailable (unhealthy, drained, removed, or blocked by a circuit breaker):
- * - A TCP connection stays on its target. If the client opens a new connection from the same port, that
- *   connection goes to another target, and replaces the old flow once its handshake completes.
- * - A UDP flow moves to another target within a second. In a drain, it moves only when the drain has ended.
+ * When a target fails, is removed, or finishes draining:
+ * - Open TCP connections stay on it.
+ * - New TCP connections go to another target, even if they reuse a client port.
+ * - UDP flows move to another target within a second.
  */
 #ifndef WEIR_CONFIRMED_H
 #define WEIR_CONFIRMED_H
@@ -27,10 +27,7 @@ static __always_inline enum flow_state confirmed_change(const struct scratch *sc
 	return flow_change(scratch->id, scratch->word, event, added);
 }
 
-/*
- * Whether XDP must leave the packet to TC. A packet may change a flow's state only if it arrived on the expected
- * interface, which may be a VLAN device. Some NICs strip the VLAN tag, and only TC can read a stripped tag.
- */
+/* Whether to leave the packet to TC. Changing a flow's state requires the VLAN tag, which some NICs hide from XDP. */
 static __always_inline bool must_defer_for_vlan(const struct scratch *scratch)
 {
 	return (state_of(scratch->word) != FLOW_ESTABLISHED || scratch->packet.tcp_flags & TCP_SYN_FIN_RST) &&
@@ -43,21 +40,12 @@ static __always_inline void wake_if_silent(const struct scratch *scratch, const 
 		confirmed_change(scratch, ON_ACTIVE, 0);
 }
 
-/*
- * Records activity on a flow, for a packet without SYN, FIN or RST. Updates flow->seen at most once a second.
- *
- * If packets still arrive a second or more after an RST, then either the RST was forged or a new connection has begun.
- * In both cases the flow is in use, so this function clears FLOW_RESET.
- */
+/* Records that a flow is active. If traffic continues a second after an RST, the flow no longer counts as reset. */
 static __always_inline void track_data(const struct scratch *scratch, struct flow *flow,
 				       const struct settings *settings)
 {
 	if (flow->flags & FLOW_PROMOTED) {
-		/*
-		 * This is the first packet since this node took the flow over from a peer. Until now, FLOW_PROMOTED has
-		 * kept the expiry timer from resetting the flow as idle. confirmed_change() clears that flag, so
-		 * refresh the flow's timestamp first.
-		 */
+		/* Update the timestamp before clearing FLOW_PROMOTED, or the idle timer could kill the connection. */
 		flow->seen = jiffies();
 		confirmed_change(scratch, ON_FIRST_PACKET, 0);
 	}
@@ -88,9 +76,8 @@ static __always_inline void track_close(hook_context *context, const struct scra
 }
 
 /*
- * Applies a FIN or RST that was lost in a race. This CPU recorded it in a private copy of a half-open flow. Meanwhile
- * another CPU established the flow, so the copy could not be written back. Without this second attempt, the flow would
- * stay open until its idle timeout.
+ * Records a FIN or RST that arrived while another CPU was establishing the flow. Otherwise the flow would stay open
+ * until its idle timeout.
  */
 __noinline enum step track_close_after_race(hook_context *context, struct scratch *scratch)
 {
@@ -112,10 +99,7 @@ __noinline enum step track_close_after_race(hook_context *context, struct scratc
 	return STEP_TRANSLATE;
 }
 
-/*
- * Whether a client that reconnects from the same port after an RST must go through target selection again. It must if
- * reusing the old target would bypass a listener's feature, such as round robin, connection limits or retries.
- */
+/* Whether to select a target again when a client reconnects after an RST. */
 static __always_inline bool needs_new_selection(const struct flow *flow, const struct service *service)
 {
 	const struct settings *settings = settings_find();
@@ -140,13 +124,7 @@ static __always_inline bool syn_opens_second_flow(struct packet *packet, const s
 	       !may_serve(packet, flow->target, is_stale ? SERVES_IF_SELECTED : SERVES_NEW);
 }
 
-/*
- * Handles a SYN that matches a confirmed flow. If the target has closed that flow, a new flow replaces it.
- *
- * A SYN must not end a flow that is still open, because the SYN may be forged. Weir normally just forwards it to the
- * flow's target. If the SYN needs its own flow, for example to reach a different target, both flows coexist until the
- * new handshake completes; see yield_to_newer_flow().
- */
+/* Handles a SYN that matches an existing flow. The SYN may be forged, so it never ends a flow that is still open. */
 static __always_inline enum step track_syn(struct scratch *scratch, struct flow *flow)
 {
 	struct service *service;
@@ -156,10 +134,7 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	/*
-	 * Simply forward a SYN that Weir's own SYN proxy has sent. It is a retransmission that raced with the end of
-	 * the handshake, so it does not start a new connection.
-	 */
+	/* This is not a new connection: Weir has only retransmitted its own SYN to the target. */
 	if (hook_made_syn())
 		return STEP_TRANSLATE;
 	service = listener_find(&scratch->packet);
@@ -177,12 +152,10 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 }
 
 /*
- * Handles a client that reconnects from the same port while its old flow is still established. Returns true if the
- * packet belongs to the new connection.
+ * A client that reconnects from the same port can briefly have two flows, old and new. Returns true if the packet
+ * belongs to the new flow.
  *
- * The client's SYN has already created a second flow, and marked the old flow FLOW_REOPENING. This function decides
- * which flow survives. If the new handshake completes, the old flow ends. If the client abandons the handshake, the old
- * flow loses its mark and continues.
+ * The old flow ends only if the new handshake completes.
  */
 __noinline bool yield_to_newer_flow(hook_context *context, struct scratch *scratch)
 {
@@ -218,13 +191,8 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * In direct server return: whether a peer has already load-balanced this packet to the server on this host.
- *
- * Such a packet is still addressed to the VIP. If this node held the VIP earlier, the packet may match a flow left over
- * from that time. The caller must ignore that flow, or the packet would be load-balanced twice.
- *
- * A SYN starts a new connection, so in that case this function also ends the leftover flow. In other cases the flow
- * becomes idle, which lets the peer take it over.
+ * Keeps a packet from being load-balanced twice in direct server return. Returns true if a peer sent the packet to this
+ * host's own server. The caller must then ignore the matching flow, which is out of date.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -275,12 +243,8 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 }
 
 /*
- * A client that reconnects from the same port to the same target has two flows: the old, confirmed flow and
- * a new, half-open flow. Returns true if the target's reply belongs to the new flow.
- *
- * - If the target has closed the old flow, the new flow gets all replies.
- * - Otherwise the new flow gets only SYN-ACKs and RSTs. The old connection may still be alive, because the
- *   new SYN may be forged.
+ * Whether a reply belongs to a new connection that reuses this flow's addresses and ports. The new SYN may be forged,
+ * so the old flow keeps its data until the target closes it.
  */
 static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch, const struct flow *flow)
 {
@@ -296,12 +260,8 @@ static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch,
 }
 
 /*
- * Handles a target's SYN-ACK that matches a flow whose handshake is already over. There are three cases:
- *
- * - The client has reused its port to connect to the target directly, without the VIP (flow/direct.h). Weir ends
- *   the old flow, so that the new connection's replies are not translated.
- * - The flow is closing, and the client has reconnected through the VIP. Weir reuses the flow if possible.
- * - The flow is established. Weir leaves it unchanged, because the SYN-ACK may be a retransmission.
+ * Handles a SYN-ACK on a flow that has already finished its handshake. The SYN-ACK is either a duplicate or part of a
+ * new connection.
  */
 static __always_inline enum step track_syn_ack(hook_context *context, struct scratch *scratch, const struct flow *flow)
 {
@@ -311,21 +271,15 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	/*
-	 * If the flow is closing, reuse its record for the new connection. There are two exceptions: the target has
-	 * finished closing the old connection, or the mode needs a new record (as full NAT does).
-	 */
+	/* The client has reconnected. Reuse the closing flow if possible. */
 	if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_CLOSED_BY_TARGET) && !mode_reopens(flow, NULL))
 		confirmed_change(scratch, ON_RESTART, 0);
 	return STEP_TRANSLATE;
 }
 
 /*
- * Checks a target's packet on a confirmed flow that uses the PROXY protocol.
- *
- * A SYN-ACK at this stage suggests that the target has lost the connection. The client could then open a new one with a
- * forged PROXY header (see mode/proxy_guard.h). So this function sets FLOW_RESET, which blocks the client. If the
- * SYN-ACK was only a late duplicate, later packets from the target lift the block, unless it has sent an RST.
+ * Blocks the client if a reply suggests that the target has lost the connection. This prevents an attack on the PROXY
+ * protocol; see mode/proxy_guard.h.
  */
 __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 {
@@ -352,10 +306,8 @@ __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Updates the state of a confirmed (established) flow when the target replies.
- *
- * A reply that fails the reverse path check may be forged. Weir still translates such a reply, but does not let it
- * close or restart the flow.
+ * Updates an established flow for a reply from its target. A reply that looks forged is forwarded, but cannot close or
+ * restart the flow.
  */
 __noinline enum step track_confirmed_reply(hook_context *context, struct scratch *scratch)
 {

@@ -26,28 +26,18 @@
 #include "mode/mode.h"
 #include "output/next_hop.h"
 
-/*
- * How long a deleted flow still matches packets from its target, such as a late answer to a keepalive probe.
- *
- * The time is limited because the client may later connect directly to the target from the same port. The replies of
- * that connection would wrongly match the deleted flow.
- */
+/* How long a deleted flow still matches replies. Later replies may belong to a new connection from the same port. */
 #define DELETED_REPLY_SECONDS 20
 
-/*
- * Whether a reply that matches a deleted flow may really belong to a newer connection with the same addresses and
- * ports. If so, Weir ignores the deleted flow, so that it does not reset the newer connection.
- */
+/* Whether the reply may belong to a newer connection rather than to the deleted flow. */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)
 {
 	if (is_syn(packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz)
 		return true;
 	/*
-	 * A reply at TC egress may come from a target on this host, and answer a new connection that came through
-	 * another node. So treat it as unrelated. Weir could not reset the connection from this hook anyway.
-	 *
-	 * The exception is an RST on a flow without source NAT, which gets the same check as at ingress.
+	 * A target on this host also gets connections from other nodes. Its replies to those pass the egress hook, and
+	 * must be left alone.
 	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;

@@ -25,11 +25,10 @@ __noinline bool is_from_own_address(struct packet *packet)
 }
 
 /*
- * Whether an outgoing packet is a full-NAT reply from a server on this host. The caller must have filled in
- * scratch->rewrite.
+ * Detects a full-NAT reply that a server on this host is sending. Leave it unchanged: the receiving node will translate
+ * it.
  *
- * The egress hook must leave such a reply unchanged, because an ingress hook will translate it later. The reply travels
- * to the node that has the flow's NAT source address: either to a peer, or over loopback to this host.
+ * Fill in scratch->rewrite before the call.
  */
 static __always_inline bool is_own_full_nat_reply(struct scratch *scratch)
 {
@@ -54,8 +53,8 @@ __noinline bool leaves_by_gateway(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether the flow's listener is configured for full NAT. Testing the flow's mode is not enough: a full-NAT listener
- * creates plain NAT flows for a target on the same host; see translates_source().
+ * Whether the flow's listener is configured for full NAT. The flow itself may still use plain NAT; see
+ * translates_source().
  */
 __noinline bool has_full_nat_listener(struct flow_entry *entry)
 {
@@ -67,13 +66,8 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether to leave a reply from a server on this host untranslated, because it will be translated further along
- * its path. There are two cases:
- *
- * - Full NAT: the reply goes to the node that has the NAT source address, and that node translates it.
- * - Plain NAT: a peer has the VIP and owns the flow, and the reply is routed through a gateway. Servers must use the
- *   node with the VIP as their gateway, so that peer will translate the reply. This case excludes a listener that is
- *   configured for full NAT, because its servers may use any gateway.
+ * Whether a local server's reply will be translated later on its path, and so must leave unchanged. In plain NAT, we
+ * assume that its gateway is the peer with the VIP.
  *
  * "scratch" must hold the reply's flow and rewrite.
  */
@@ -88,13 +82,11 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 }
 
 /*
- * Whether a packet must skip load balancing and go to the backend on this host. This applies only to direct
- * server return, where every backend has the VIP as a local address. There are two cases:
+ * In direct server return, Weir can run on the backends themselves. Returns true if the packet must stay on
+ * this backend:
  *
- * 1. Weir on another backend host has already balanced the packet. The source MAC is enough to tell: without
- *    Weir, that host would have delivered a packet for the VIP to itself instead of sending it out.
- * 2. The client runs on this host, and uses the VIP as its source address. A remote backend could not answer
- *    this client: it has the VIP too, so it would deliver the reply to itself.
+ * - A local client sent it from the VIP. Every backend has that address, so no reply would come back.
+ * - Another backend sent it, so it has already been balanced.
  */
 static __always_inline bool is_for_own_server_inline(hook_context *context, const struct packet *packet)
 {
@@ -119,8 +111,8 @@ __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether the packet is for a direct server return backend that runs on this host. Such a packet must not be
- * load-balanced; see is_for_own_server_inline(). "service" may be NULL.
+ * In direct server return, this host can also be a backend. Returns true if the packet should go straight to that
+ * backend.
  */
 static __always_inline bool bypasses_listener(hook_context *context, struct packet *packet,
 					      const struct service *service)

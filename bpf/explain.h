@@ -143,10 +143,8 @@ __noinline bool assign_unless_in_conflict(struct scratch *scratch, __u32 index)
 }
 
 /*
- * Predicts how reselect_target() would resolve a conflict for a new flow.
- *
- * A flow conflicts with an existing one if Weir could not tell their replies apart. For example, a client may connect
- * from one port through two listeners to the same target. Weir then tries other targets for the new flow.
+ * Predicts which target a new flow gets if its first choice causes a conflict. Two flows conflict if their replies
+ * would look the same.
  */
 __noinline enum reason explain_conflict(struct scratch *scratch)
 {

@@ -1,30 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The XDP fast path for :per-datagram listeners, which pick a target for each UDP datagram; see open_datagram.h. It
- * handles only the ports in settings.datagram_ports. A rate limit, :hash-seed, :hairpin or :cross-family turns it off.
+ * Balances UDP datagrams one by one in XDP, for the :per-datagram option.
  *
- * When :per-datagram is enabled on a running listener, its clients may still have ordinary UDP flows. The fast path
- * does not look for these leftover flows, because that would cost cache misses. In most modes they simply time out. In
- * plain NAT, the target's replies would keep them alive, so the slow path ends them.
+ * Only the common case is handled here. Features such as rate limits need the slow path, open_datagram.h.
  */
 #ifndef WEIR_FAST_DATAGRAM_H
 #define WEIR_FAST_DATAGRAM_H
 
 #include "fast_syn.h"
 
-/*
- * With :per-datagram, Weir keeps a flow record for each pair of client socket and target, to translate replies. This
- * many times per second, a datagram takes the slow path in order to refresh its record.
- *
- * The slow path also cleans up: if the client socket still has an ordinary flow from before :per-datagram was enabled,
- * that flow is ended.
- */
+/* How often the slow path refreshes a flow record in :per-datagram mode. */
 #define RENEWALS_PER_SECOND 4
 
-/*
- * Packs a flow's proxy, target, mode and source into one word, so that two flows can be compared in one step. With a
- * separate variable for each field, read_datagram_record() would exceed the BPF stack limit.
- */
+/* Packs a flow's forwarding fields into one word for comparison. This saves BPF stack space. */
 static __always_inline __u64 record_summary(const struct flow *flow)
 {
 	__u64 summary = (__u64)flow_proxy(flow) << 32 | (__u32)flow->target << 16 | flow->mode << 8 |
@@ -35,11 +23,8 @@ static __always_inline __u64 record_summary(const struct flow *flow)
 }
 
 /*
- * Looks up a datagram's flow record, and returns whether the fast path can use it unchanged.
- *
- * Before the call, "entry" must hold the record that Weir would create for this datagram. The call overwrites it with
- * the stored record. The stored record is usable if its target and forwarding details are the same, and its timestamp
- * is recent.
+ * Loads a datagram's flow record into "entry". The caller first fills "entry" with the values that it expects. Returns
+ * false if the record is missing, different or stale.
  */
 static __always_inline bool read_datagram_record(struct flow_entry *entry, const struct settings *settings)
 {
@@ -152,10 +137,7 @@ static __always_inline int send_datagram(hook_context *context, const struct pac
 		inserted = insert_first(entry, settings);
 	if (inserted == FIRST_REFUSED && !read_datagram_record(entry, settings))
 		return SLOW_PATH;
-	/*
-	 * Advance the round robin counter. An atomic increment would be slower and would not help: if two CPUs have
-	 * read the same value, they have already chosen the same target.
-	 */
+	/* Advance the round robin. Not atomic: at worst, two CPUs pick the same target. */
 	if (turn)
 		++*turn;
 	if (inserted == FIRST_NEEDS_PORT)

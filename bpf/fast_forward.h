@@ -13,24 +13,17 @@
 /* The fast path returns one of these values instead of a verdict if it has not sent the packet. */
 enum fast_result {
 	SLOW_PATH = -1, /* continue with balance() */
-	FAST_TAKE_PORT = -2, /* continue with balance() at STEP_TAKE_PORT, to search for a NAT source port */
-	FAST_FLOW = -3, /* the packet is not balanced per datagram, so continue with the normal flow lookup */
+	FAST_TAKE_PORT = -2, /* the slow path must find a free NAT source port */
+	FAST_FLOW = -3, /* continue with the normal flow lookup */
 	FAST_REWRITE_FAILED = -4, /* the kernel has refused to resize the packet, so drop it */
-	/*
-	 * Drop the packet, because it may have been rewritten with wrong addresses: another CPU freed its flow record
-	 * during the rewrite.
-	 *
-	 * Rewriting from a verified copy of the record would avoid this drop, but BPF has too few registers to hold a
-	 * copy.
-	 */
+	/* Another CPU freed the flow during the rewrite. Drop the packet, because its addresses may be wrong. */
 	FAST_FLOW_GONE = -5,
 };
 
 /*
- * Whether the packet can use its cached next hop. For a reply, also copies the hop to *to_client.
+ * Whether the packet can use its cached next hop. For a reply, copies the hop to *to_client.
  *
- * Returns false if the hop is stale. Also returns false once per second for a UDP client's packet, so that the slow
- * path checks whether the target is still usable.
+ * UDP requests get false once a second, so that the slow path rechecks their target.
  */
 static __always_inline bool has_cached_hop(union hop_words *to_client, const struct found_flow *found,
 					   const struct target_counters *counters, enum direction direction,
@@ -72,10 +65,7 @@ struct fast_route {
 	const struct hop *hop;
 };
 
-/*
- * Fills in *route, and restarts the flow's idle timeout. Returns false if the packet needs the slow path. For a reply,
- * the next hop is stored in *to_client.
- */
+/* Finds the packet's next hop, and marks the flow as active. Returns false if the slow path is needed. */
 static __always_inline bool route_packet(struct fast_route *route, union hop_words *to_client, hook_context *context,
 					 struct packet *packet, const void *frame, const struct found_flow *found,
 					 enum direction direction, bool changes_family, const struct settings *settings)
@@ -186,13 +176,10 @@ static __always_inline __s64 translate_in_place(struct packet *packet, void *fra
 }
 
 /*
- * Checks that a flow record was not reused for another client while the caller read it without a lock.
+ * Whether the flow record is still valid after a lock-free read.
  *
- * "digest" is any value computed from the fields that the caller read. The check depends on this value, which keeps the
- * CPU from running the check ahead of those reads.
- *
- * The caller can leave out the target, mode and tunnel fields, because this function rereads them and adds them to the
- * digest. That is equally safe: a CPU never reorders two reads of the same address.
+ * Compute "digest" from the fields that were read, so that the CPU must read them before this check. The target, mode
+ * and tunnel are added here.
  */
 static __always_inline bool found_is_unchanged(const struct found_flow *found, __u64 digest)
 {
@@ -218,11 +205,8 @@ static __always_inline int forward_by_mac(hook_context *context, struct packet *
 }
 
 /*
- * Combines the tunnel header's IP addresses into one number, to be passed to flow_is_unchanged().
- *
- * The caller reads a flow record without a lock to build the header. It then calls flow_is_unchanged() to check that no
- * other CPU reused the record meanwhile. A CPU that reorders loads could run the check before the reads. This number
- * prevents that: the check needs the number, and the number needs the reads.
+ * Returns a value that depends on both outer IP addresses. flow_is_unchanged() uses this data dependency as a cheap
+ * read barrier.
  */
 static __always_inline __u32 outer_address_digest(const void *frame, enum family family)
 {
@@ -327,10 +311,7 @@ static __always_inline int forward_with_new_header_inline(hook_context *context,
 	return send_rewritten(mode_forward_fast(context, &packet, &rewrite, route.hop), context, route.hop);
 }
 
-/*
- * Forwards a packet that needs a GUE header or an IP header of the other family. This function is not inlined, because
- * its stack usage would then be added to that of the slow path.
- */
+/* Forwards a packet that needs a GUE header or an IP header of the other family. Not inlined, to save stack space. */
 __noinline int forward_with_new_header(hook_context *context, __u32 id, __u64 word, enum direction direction,
 				       __u32 family)
 {

@@ -1,11 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/*
- * The XDP fast path for the SYN-ACK and the final ACK of a TCP handshake. It supports the same features as the fast
- * path for the SYN (see fast_syn.h), and also supports :hairpin.
- *
- * In this file, the parameter "id" identifies the packet's flow record, and "word" is a copy of that record's first 8
- * bytes.
- */
+/* The XDP fast path for the SYN-ACK and the final ACK of a TCP handshake. For the SYN, see fast_syn.h. */
 #ifndef WEIR_FAST_HANDSHAKE_H
 #define WEIR_FAST_HANDSHAKE_H
 
@@ -131,11 +125,7 @@ __noinline bool accept_syn_ack(hook_context *context, __u32 id, __u64 word, __u3
 	if (!counters || !hop_is_current(&counters->hop, settings) ||
 	    counters->hop.interface != context->ingress_ifindex)
 		return false;
-	/*
-	 * Make sure that this reply belongs to the flow that was found. In full NAT that is certain, because the NAT
-	 * port identifies the flow. In other modes, the flow was found by the client's address and port. If several
-	 * flows share those, let the slow path choose.
-	 */
+	/* Without source NAT, a reply can match more than one flow. Leave that case to the slow path. */
 	if (!mode_translates_source(read.flow) && !is_sole_record(&read, id))
 		return false;
 	if (family == FAMILY_V4 ? !read_matching_packet(&read, context, &packet, FAMILY_V4, DIRECTION_REPLY, settings) :
@@ -172,10 +162,7 @@ static __always_inline bool has_capacity_for(const struct flow *flow, const stru
 }
 
 /*
- * Advances the state in "word" (a flow record's first 8 bytes) to FLOW_ESTABLISHED.
- *
- * With direct server return, this host never sees the SYN-ACK. The state machine requires that event, so simulate it
- * first.
+ * Returns "word" with the state FLOW_ESTABLISHED. Simulates the SYN-ACK, which Weir never sees in direct server return.
  */
 static __always_inline __u64 word_after_handshake(__u64 word)
 {

@@ -11,7 +11,7 @@
 
 enum first_insert {
 	FIRST_INSERTED = 0,
-	FIRST_NEEDS_PORT = NO_SLOT, /* the first NAT source port tried is not free; search for another */
+	FIRST_NEEDS_PORT = NO_SLOT, /* the NAT source port is taken; try another */
 	FIRST_REFUSED = -2, /* not inserted: the bucket is full, or this client port may already have a flow */
 };
 
@@ -24,12 +24,7 @@ static __always_inline void prefetch_home_bucket(const struct flow_entry *entry)
 		bucket_prefetch(bucket, entry->home.way, entry->flow.family);
 }
 
-/*
- * Prefetches the flow table bucket that insert_first() will write.
- *
- * Does nothing in full NAT. In that mode, choose_first_port() prefetches the bucket while it reads the NAT port table,
- * so that the CPU waits for both cache misses at the same time.
- */
+/* Prefetches the new flow's bucket. In full NAT, choose_first_port() does this instead. */
 static __always_inline void prefetch_for_insert(const struct flow_entry *entry, const struct service *service)
 {
 	if (!(service->flags & SERVICE_FULL_NAT))

@@ -8,12 +8,7 @@
 
 #include "hook/xdp.h"
 
-/*
- * Reads the header fields from the frame again. Call this after a map lookup, as an optimization.
- *
- * Only four BPF registers survive a lookup, so the compiler would otherwise save the fields on the stack. Reading them
- * again is cheaper, because the compiler loads only the fields that are used afterwards.
- */
+/* Reads the header fields from the frame again. This is faster than saving them on the stack across a map lookup. */
 static __always_inline void reread(struct packet *packet, const void *frame)
 {
 	barrier(); /* keeps the compiler from reusing the earlier loads */
@@ -71,7 +66,7 @@ static __always_inline bool match_full_addresses(const struct flow *flow, const 
 	return same_ipv6(addresses->client, &ip->daddr) && same_ipv6(addresses->target, &ip->saddr);
 }
 
-/* Whether this record is the packet's flow. Do not use this function for a reply in full NAT mode. */
+/* Whether the packet belongs to this flow. Does not support full NAT replies. */
 static __always_inline bool match_packet(struct found_flow *found, struct flow *flow, struct packet *packet,
 					 const void *frame, enum direction direction)
 {

@@ -40,9 +40,8 @@ static __always_inline bool has_partial_checksum(const struct packet *packet, co
 }
 
 /*
- * Whether XDP may handle this frame. The caller must check this before it changes a flow or sends the packet.
- *
- * For speed, call it after the flow lookup. The check then overlaps with the cache miss on the flow's record.
+ * Whether XDP may handle this frame. Call it before changing a flow or sending the packet. It is cheapest after the
+ * flow lookup.
  */
 static __always_inline bool is_for_xdp(hook_context *context, struct packet *packet, const void *frame,
 				       bool may_be_partial, const struct settings *settings)
@@ -152,8 +151,8 @@ static __always_inline int fast_path(hook_context *context, void *frame, enum fa
 	bool may_be_ours;
 
 	/*
-	 * Classify the packet as a client's request or a target's reply. This code duplicates may_be_request() and
-	 * may_be_for_source(), so that cannot_be_vip() runs only once.
+	 * Decide whether the packet is a request or a reply. For speed, this code duplicates may_be_request() and
+	 * may_be_for_source().
 	 */
 	reread(&packet, frame);
 	may_be_ours = !cannot_be_vip(settings, packet.key.destination);

@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Creates the flow for a SYN in the XDP fast path. The result is the same as in the slow path, balance(), but this code
- * makes few function calls and takes only one lock.
- *
- * The slow path is needed with a rate limit, :hash-seed, SNI routes, the PROXY protocol, :cross-family or :hairpin. It
- * is also needed if the flow table has another record for the client's address and port.
+ * Creates the flow for a SYN in the XDP fast path. Special cases, such as rate limits or SNI routes, are left to the
+ * slow path.
  */
 #ifndef WEIR_FAST_SYN_H
 #define WEIR_FAST_SYN_H
@@ -77,7 +74,7 @@ static __always_inline bool read_syn(hook_context *context, struct scratch *scra
 	return true;
 }
 
-/* Creates a SYN's flow. Returns the flow's id or an enum fast_result. SLOW_PATH means that nothing has changed. */
+/* Creates a flow for a SYN. Returns the flow's id, or an enum fast_result. SLOW_PATH means that nothing has changed. */
 __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 {
 	const struct settings *settings = settings_find();
@@ -96,10 +93,8 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	entry = &scratch->entry;
 	packet = &scratch->packet;
 	/*
-	 * Prefetch the flow's bucket now, so that it loads during the listener lookup.
-	 *
-	 * Full NAT flows are faster with a later prefetch; see prefetch_for_insert(). So if this node uses full NAT at
-	 * all (port_sets is nonzero), look up the listener first to learn the flow's mode.
+	 * Prefetch the flow's bucket early, unless this node uses full NAT (port_sets != 0). Full NAT is faster with
+	 * the prefetch below.
 	 */
 	if (!settings->port_sets)
 		prefetch_home_bucket(entry);

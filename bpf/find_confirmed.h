@@ -54,7 +54,7 @@ __noinline bool confirmed_read(struct scratch *scratch, __u32 id, enum direction
 	       flow_is_unchanged(flow, word, rewrite_dependency(&scratch->rewrite));
 }
 
-/* Chooses the next pipeline step for a packet that has no confirmed flow, or whose flow has just ended. */
+/* Returns the next step for a packet that matches no established flow. */
 static __always_inline enum step without_confirmed_flow(struct scratch *scratch)
 {
 	scratch->id = NO_FLOW;

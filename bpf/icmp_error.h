@@ -18,10 +18,7 @@
 #include "output/reject.h"
 #include "packet/icmp.h"
 
-/*
- * Finds the flow of the packet that an ICMP error quotes, and fills in scratch->rewrite. Returns false if there is
- * none.
- */
+/* Finds the flow that an ICMP error refers to, and fills in scratch->rewrite. Returns false if no flow matches. */
 static __always_inline bool quote_find_flow(struct scratch *scratch, enum direction direction)
 {
 	struct flow_entry *entry = &scratch->entry;
@@ -46,8 +43,8 @@ static __always_inline bool is_too_big(const struct icmp_header *icmp, __u8 fami
 }
 
 /*
- * Whether the packet quoted in an ICMP error may be one of Weir's tunnel packets, which use IP in IP or UDP. A UDP
- * tunnel packet is recognized by its zero checksum, because all other datagrams from this host have a real checksum.
+ * Whether an ICMP error may be about one of Weir's tunnel packets: IP in IP, or UDP with a zero checksum. All other UDP
+ * from this host has a checksum.
  */
 static __always_inline bool quotes_tunnel(hook_context *context, const struct quote *quote)
 {
@@ -58,12 +55,10 @@ static __always_inline bool quotes_tunnel(hook_context *context, const struct qu
 }
 
 /*
- * Makes the kernel learn a tunnel's path MTU from an ICMP "too big" error. Later route lookups then return the new MTU,
- * and Weir reports it to clients.
+ * Makes the kernel learn a tunnel's path MTU from an ICMP "too big" error.
  *
- * The error quotes a tunnel packet that Weir built in BPF. The kernel knows no socket or device for that packet, and
- * would ignore the error. It does accept errors that quote an ICMP echo reply, so this function rewrites the quoted
- * packet to look like one.
+ * The kernel does not know Weir's tunnels, and would ignore the error. So disguise it as an error about a ping reply,
+ * which the kernel accepts.
  */
 __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, struct quote *quote)
 {
@@ -90,12 +85,8 @@ __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, st
 }
 
 /*
- * Selects the target for an ICMP error that matches no flow on this node, and fills in scratch->rewrite. A target can
- * be selected without a flow in two cases:
- *
- * - With direct server return, all nodes select targets by the same hash. Hashing the quoted packet finds its target.
- * - With :per-datagram, any target may have sent the quoted packet. The error is load-balanced like a new datagram, so
- *   that repeated errors eventually reach every target.
+ * Selects a target for an ICMP error that matches no flow, and fills in scratch->rewrite. This works only for direct
+ * server return and :per-datagram listeners.
  */
 __noinline bool quote_select_target(hook_context *context, struct scratch *scratch)
 {
@@ -135,8 +126,7 @@ static __always_inline bool refuses_opening(hook_context *context, const struct 
 }
 
 /*
- * Reports a connection that has failed with an ICMP "destination unreachable" error. Most ICMP codes count as a refusal
- * by the target. "No route" and "host unreachable" do not, because they mean that the packet never reached the target.
+ * Reports that a connection failed with ICMP "destination unreachable". The ICMP code determines the kind of failure.
  */
 static __always_inline void report_unreachable(hook_context *context, struct scratch *scratch)
 {
@@ -152,10 +142,8 @@ static __always_inline void report_unreachable(hook_context *context, struct scr
 }
 
 /*
- * Whether this ICMP error would tell a full NAT target to use a path MTU below SHARED_MTU_MIN. Many clients share one
- * NAT source address, so the target would shrink its packets to all of them.
- *
- * The reported MTU is in icmp->rest. IPv4 uses only the low 16 bits of that field (RFC 1191 section 4).
+ * Whether this ICMP error reports a harmfully small MTU. With full NAT, many clients share one source address, so the
+ * target would apply that MTU to all of them.
  */
 static __always_inline bool reports_harmful_mtu(hook_context *context, const struct scratch *scratch)
 {
@@ -206,12 +194,7 @@ static __always_inline enum step icmp_find_flow(hook_context *context, struct sc
 	return refuse(scratch, REASON_ICMP_UNMATCHED);
 }
 
-/*
- * Finds the flow of an ICMP error at ingress.
- *
- * Egress has a separate function, because it never selects a target. The compiler can thus omit target selection from
- * the egress program, which saves work for the BPF verifier.
- */
+/* Finds the flow of an ICMP error. Ingress and egress have separate functions to save work for the BPF verifier. */
 __noinline enum step icmp_find_at_ingress(hook_context *context, struct scratch *scratch)
 {
 	return icmp_find_flow(context, scratch, false);

@@ -19,11 +19,9 @@
 #include "output/obstacle.h"
 
 /*
- * Whether a stored flow record still matches "fresh", the record that Weir would create now. They can differ after a
- * reload, or after this host's address has changed.
+ * Whether a stored flow still matches the one that Weir would create now.
  *
- * Do not compare the NAT source addresses by their indices (flow.source). One address can have two indices if it is
- * also the VIP; see is_own_vip().
+ * flow.source is ignored on purpose: different values can mean the same address.
  */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {
@@ -32,12 +30,7 @@ static __always_inline bool is_up_to_date(const struct flow *stored, const struc
 	       (!(fresh->mode & MODE_HOST_SOURCE) || source_word(stored) == source_word(fresh));
 }
 
-/*
- * Looks up a flow record by the client address, client port and target in scratch->entry. On success, copies the record
- * to scratch->entry and returns true.
- *
- * An outdated record is removed, and counts as not found.
- */
+/* Loads the datagram's flow record into scratch->entry. Returns false if the record is missing or outdated. */
 __noinline bool find_datagram_record(struct scratch *scratch)
 {
 	if (!scratch)
@@ -56,21 +49,16 @@ __noinline bool find_datagram_record(struct scratch *scratch)
 }
 
 /*
- * Inserts the flow record for a datagram that needs no source NAT.
+ * Stores a datagram's flow, without source NAT.
  *
- * The client socket may already have an older flow to the same target, through another VIP. Weir cannot
- * tell the replies of the two flows apart, so one flow gets them all:
- * - If the older flow is also :per-datagram, the new flow replaces it.
- * - Otherwise the older flow wins, and all replies reach the client from the older flow's VIP.
+ * If a client socket reaches one target through two VIPs, the replies look identical. They are then all sent from one
+ * of the VIPs.
  */
 static __always_inline enum step insert_datagram_record(struct flow_entry *entry)
 {
 	int id = flow_find(entry, DIRECTION_REPLY, PER_DATAGRAM);
 
-	/*
-	 * If an old record matches the same replies as the new one, remove it. The second argument is the client and
-	 * state that the old record is expected to have. They are the same as in the new record.
-	 */
+	/* A reply must match only one record, so the new record replaces the old one. */
 	if (id >= 0)
 		remove_duplicate(id, flow_word(&entry->flow));
 	return record_insert(entry) == INSERT_NO_SPACE ? STEP_REFUSE : STEP_TRANSLATE;
@@ -103,9 +91,8 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 	pool_commit(&scratch->packet, &scratch->service, &scratch->choice, entry->flow.target);
 
 	/*
-	 * A datagram that is too big will be split, and its fragments will run through this function like new packets
-	 * (see output/fragmentation.h). Return early, and leave the rate limits and the flow record to that second
-	 * pass.
+	 * This datagram will be fragmented, and the fragments come through here again. Stop now to avoid counting it
+	 * twice.
 	 */
 	if (entry->flow.mode & (MODE_FULL_NAT | MODE_DSR) &&
 	    obstacle_without_stack(&scratch->packet, &scratch->rewrite) == REASON_FRAGMENTED)

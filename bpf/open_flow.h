@@ -57,10 +57,7 @@ static __always_inline void note_repeated_syn(struct flow_entry *entry)
 	}
 }
 
-/*
- * Looks up the half-open flow of a retransmitted packet, and copies it to scratch->entry. Returns false if the packet
- * is not a retransmission. Also removes a stale half-open flow with the same addresses and ports.
- */
+/* Whether the packet is a retransmission on a half-open flow. If so, loads that flow into scratch->entry. */
 __noinline bool find_repeated_open(struct scratch *scratch)
 {
 	if (!scratch || !(scratch->entry.states & HALF_OPEN))
@@ -94,11 +91,9 @@ static __always_inline enum insert_result half_open_insert(struct flow_entry *en
 }
 
 /*
- * Tries to assign the flow in scratch->entry to the target with this index. Returns true if the flow cannot
- * use that target, for one of these reasons:
- * - The target cannot serve this client in the listener's forwarding mode.
- * - The same client port is already connected to the target through another VIP. Weir could not tell the
- *   replies of the two flows apart.
+ * Tries to assign the flow to target "index". Returns true if the flow cannot use that target.
+ *
+ * A client port must not reach one target through two VIPs, because the replies would look identical.
  */
 static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 index)
 {
@@ -127,15 +122,8 @@ static __always_inline bool may_move(const struct packet *packet, const struct f
 }
 
 /*
- * Handles a repeated SYN or datagram of a half-open flow. "chosen" is the target that a new flow would get.
- *
- * Weir tries to move the flow to another target in these cases:
- * - The current target accepts no more connections.
- * - The current target has refused or ignored the SYN, and a retry is due.
- * - The same client address and port already reach this target through another VIP. If the move fails,
- *   Weir refuses the packet.
- * - The same client address and port had a direct connection to this target. If the move fails, Weir
- *   forwards the packet anyway, because the direct connection may have ended by now.
+ * Handles a retransmission on a half-open flow, and decides whether to try another target. "chosen" is the target that
+ * a new flow would get.
  */
 __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 {
@@ -160,7 +148,7 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 	return scratch->reason ? STEP_REFUSE : STEP_TRACK_UNCONFIRMED_REQUEST;
 }
 
-/* Applies the rate limits to a new connection. Connections adopted mid-stream and retransmitted SYNs are exempt. */
+/* Rate-limits new connections. A retransmission or a mid-stream packet does not count as new. */
 static __always_inline enum reason check_limits(struct flow_entry *entry, const struct settings *settings)
 {
 	if (!(settings->flags & (SETTINGS_LIMIT_SOURCES | SETTINGS_LIMIT_TARGETS)) ||
@@ -182,13 +170,9 @@ static __always_inline enum step refuse_opening(struct scratch *scratch, enum re
 }
 
 /*
- * Creates a half-open flow for the addresses and ports in scratch->entry.
+ * Creates a half-open flow from scratch->entry.
  *
- * The new flow may conflict with an established one. This happens if a client connects from one port to two VIPs, and
- * both connections get the same target. Their replies then look the same, and all go to the older flow.
- *
- * Checking for that conflict here would cost a lookup for every SYN of a flood. So Weir delays the check until the
- * client retransmits or the new flow becomes established.
+ * Conflicts with established flows are detected later. Checking here would cost a lookup for every SYN of a flood.
  */
 __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 {
@@ -243,11 +227,7 @@ __noinline bool try_other_target(struct scratch *scratch, __u32 index, __u32 ski
 	       !limit_refuses_reselect(&scratch->entry);
 }
 
-/*
- * Assigns scratch->entry to another target, or returns false if there is none. The search starts at the flow's Maglev
- * slot, and skips targets that were already tried. It also skips a target that already has a flow from the same client
- * address and port.
- */
+/* Assigns the flow to a target that it has not tried yet. Returns false if none is usable. */
 static __always_inline bool assign_other_target(struct scratch *scratch)
 {
 	int present, previous;
@@ -257,9 +237,7 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 	retries = retries_of(&scratch->entry.flow);
 	if (retries && scratch->service.flags & SERVICE_STORED) {
 		/*
-		 * This flow needs another target. Since its first SYN, another connection of the same client may have
-		 * found a working target and stored it in the session persistence table. So try the stored target
-		 * first.
+		 * The client may have reached a working target in the meantime, so check the persistence table first.
 		 */
 		int stored = persistent_target(&scratch->packet, &scratch->service, &scratch->choice);
 
@@ -280,10 +258,7 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 	return false;
 }
 
-/*
- * Gives up on a SYN that a target has refused, when no other target is left to try. While retries were possible, Weir
- * hid the target's RSTs from the client. After this call, the next RST reaches the client.
- */
+/* Called when no target is left to try. From now on, Weir lets the client see that its connection was refused. */
 static __always_inline void end_retries(struct flow_entry *entry)
 {
 	if (!(entry->flow.answered & ANSWERED_REFUSED))

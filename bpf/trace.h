@@ -52,10 +52,7 @@ static __always_inline __u32 frame_copy(hook_context *context, __u8 *copy)
 	return length;
 }
 
-/*
- * If the packet is a non-SYN TCP segment of a deleted flow, copies the flow's record to scratch->entry. Unlike
- * find_deleted(), this function does not change the flow.
- */
+/* If the packet belongs to a deleted TCP flow, copies that flow to scratch->entry. */
 static __always_inline bool trace_peek_deleted(struct scratch *scratch, enum direction direction)
 {
 	const struct flow *flow;
@@ -119,12 +116,7 @@ static __always_inline bool trace_identify(struct scratch *scratch, bool egress)
 	return !egress && (trace_find_flow(scratch, DIRECTION_FORWARD) || trace_find_listener(scratch));
 }
 
-/*
- * Whether the current packet matches the user's trace filter (client, proxy and target).
- *
- * is_handled is true once the data path has processed the packet. Until then, a new connection has no target, so only
- * its client and proxy are compared.
- */
+/* Whether the current packet matches the trace filter. is_handled is true once Weir has processed the packet. */
 __noinline bool trace_matches(bool is_handled)
 {
 	const struct trace_filter *filter = bpf_map_lookup_elem(&trace_filters, &(__u32){ 0 });
@@ -146,10 +138,8 @@ __noinline bool trace_matches(bool is_handled)
 }
 
 /*
- * The data path counts what happens to packets, with one counter per reason code. The tracer finds a packet's reasons
- * by reading these counters before and after the packet. This method costs nothing for untraced packets.
- *
- * This function reads one counter. If the counter has changed since the last call, its reason is added to the trace.
+ * Adds a reason code to the trace if its counter has changed since the last call. Call it before and after processing a
+ * packet.
  */
 __noinline bool trace_sample_reason(__u32 reason)
 {
@@ -208,8 +198,7 @@ static __always_inline bool trace_is_active(void)
 }
 
 /*
- * Starts a trace with a copy of the packet, if the packet may match the trace filter. This function overwrites the
- * scratch memory, so it must be called before the packet is processed.
+ * Starts tracing a packet if it may match the filter. Overwrites *scratch, so call this before processing the packet.
  */
 __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum trace_hook hook)
 {

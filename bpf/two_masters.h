@@ -103,22 +103,19 @@ static __always_inline void note_announcement(const struct packet *packet, const
 		return;
 	}
 	/*
-	 * Record only announcements from other hosts. This host can receive its own announcements if it has two
-	 * interfaces in one network.
-	 *
-	 * If two VRRP masters share a virtual MAC, this check mistakes the other master for this host. Both masters
-	 * then answer ARP requests. That is harmless, because their answers are identical.
+	 * Record the announcement only if its source MAC is not ours. A sender with our MAC gives the same ARP replies
+	 * as we do, so there is no conflict.
 	 */
 	if (!is_local_mac(local_mac_key(ethernet->h_source, ANY_INTERFACE)))
 		bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
 }
 
 /*
- * If another VRRP master has recently announced key->address, this host leaves each neighbour's first ARP or NDP
- * request for that master to answer. Returns true if this packet is such a first request.
+ * Gives another VRRP master the first chance to answer an ARP or NDP request, if it announced the address recently.
+ * Returns true if we should stay silent.
  *
- * A repeat within half a second still counts as the first request, because Linux can send two at once for an IPv6
- * gateway (see rt6_probe). A real retry comes after about a second (RFC 4861 section 10, RFC 1122 section 2.3.2.1).
+ * We do answer a retry, but only after half a second, because Linux can send two requests at once. Real retries take
+ * one second (RFC 4861 section 10).
  */
 static __always_inline bool is_first_attempt(const struct packet *packet, const struct ethhdr *ethernet,
 					     struct announcement_key *key, const struct settings *settings)
@@ -147,14 +144,9 @@ static __always_inline bool is_first_attempt(const struct packet *packet, const 
 }
 
 /*
- * Whether to drop an ARP or NDP request, so that another host answers it. This matters when two hosts are VRRP master
- * at once. Both then have the VIP, and only the host that announced it last should answer.
+ * Whether to drop an ARP or NDP request because another VRRP master should answer it.
  *
- * Two kinds of request are never dropped: duplicate address probes, and unicast requests, whose sender already uses
- * this host's MAC.
- *
- * Call this function for both incoming and outgoing frames. It must see the announcements of both hosts to know which
- * came last.
+ * Call this for outgoing frames too, so that it sees our own address announcements.
  */
 __noinline bool is_left_to_other_master(hook_context *context, struct packet *packet)
 {
@@ -168,11 +160,7 @@ __noinline bool is_left_to_other_master(hook_context *context, struct packet *pa
 	resolution = ethernet->h_proto == bpf_htons(ETH_P_ARP) ?
 			     read_arp(context, &key.address) :
 			     read_neighbour_discovery(context, packet, &key.address);
-	/*
-	 * Only frames about this host's own addresses matter. For an incoming frame, check the map own_addresses. Do
-	 * not rely on that map for an outgoing frame: this host may announce a new VIP before user space has added the
-	 * VIP to the map.
-	 */
+	/* Check own_addresses for incoming frames only. This host may announce a new VIP before that map is updated. */
 	if (resolution == RESOLUTION_NONE || (!packet->egress && !bpf_map_lookup_elem(&own_addresses, &key.address)))
 		return false;
 	if (resolution == RESOLUTION_REQUEST)

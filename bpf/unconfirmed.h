@@ -34,11 +34,8 @@ static __always_inline struct flow_entry *packet_key(struct scratch *scratch, en
 }
 
 /*
- * Whether a target's packet belongs to a direct connection, which a client opened to the target without using the VIP.
- *
- * The client may use the same source port to connect to the VIP. If Weir picks the same target for that half-open flow,
- * the target cannot tell the two connections apart. So this function also marks the flow, which sends the client's
- * retransmitted SYN to another target.
+ * Detects a port collision: the client is already connected directly to this target, from the same source port. In that
+ * case, sets ANSWERED_DIRECT so that the client's next SYN goes to another target.
  */
 static __always_inline bool collides_with_direct(hook_context *context, struct packet *packet, struct flow_entry *entry)
 {
@@ -52,10 +49,7 @@ static __always_inline bool collides_with_direct(hook_context *context, struct p
 	return true;
 }
 
-/*
- * Repeats the lookup among the confirmed flows, to close a race. The data path searches the confirmed flows first, and
- * then the half-open flows. If another CPU confirms a flow between the two searches, both miss it.
- */
+/* Whether another CPU has marked the flow as established since our first lookup. */
 static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 {
 	return flow_find(entry, entry->direction, CONFIRMED) >= 0;
@@ -102,10 +96,10 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 }
 
 /*
- * Chooses between two flows that both match a client's packet. Returns true for the half-open flow "flow", and false
- * for the other flow, which is established or replicated from a peer.
+ * Whether a client's packet belongs to this half-open flow. Called when the packet also matches an established or
+ * replicated flow.
  *
- * A half-open flow that began without a SYN (PICKED_UP) loses, because this node only guessed its target.
+ * A flow that began without a SYN (PICKED_UP) loses, because its target was only a guess.
  */
 static __always_inline bool belongs_to_half_open_flow(hook_context *context, const struct packet *packet,
 						      const struct flow *flow)
@@ -157,10 +151,8 @@ static __always_inline enum step pick_up(hook_context *context, struct scratch *
 }
 
 /*
- * Finds the listener for a client's packet, and then looks for a matching replica or half-open flow.
- *
- * SYNs and UDP datagrams to a listener skip the half-open lookup. They go on to record_insert(), which detects an
- * existing flow anyway.
+ * Handles a client's packet that matches no established flow. The packet may belong to a half-open flow or a peer's
+ * flow, or it may start a new one.
  */
 __noinline enum step find_unconfirmed_request(hook_context *context, struct scratch *scratch)
 {
@@ -248,11 +240,8 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 }
 
 /*
- * Handles a target's reply that arrived on the wrong interface (it failed the reverse path check).
- *
- * Weir cannot tell whether such a reply is genuine or forged, so it allows for both. The flow gets the long timeout of
- * an established flow, so that a genuine connection keeps working. But the flow stays half open and can be evicted, so
- * that forged replies cannot fill the flow table.
+ * Notes that a reply arrived on the wrong interface, and so may be forged. The flow gets a longer timeout, but can
+ * still be evicted.
  */
 static __always_inline void note_unproven_reply(const struct packet *packet, struct flow_entry *entry)
 {
@@ -279,14 +268,14 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	if (must_defer_to_tc(packet, &scratch->rewrite.hop))
 		return STEP_DEFER;
 	/*
-	 * Drop a SYN-ACK if the flow has already delivered its PROXY header. A flow sends the header only once, so a
-	 * second handshake would open a connection without it.
+	 * The PROXY header is sent only once. After that, drop any SYN-ACK, or a new connection would open without a
+	 * header.
 	 */
 	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
 		return refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * The target's reply matches a replica of a peer's flow. The traffic now passes through this node, so take the
-	 * flow over. Exception: a SYN-ACK answers a SYN that the peer has just forwarded, so the peer keeps the flow.
+	 * This is a peer's flow, but its replies now arrive here, so take it over. Do not do so on a SYN-ACK: the peer
+	 * is still handling the handshake.
 	 */
 	if (entry->flow.state == FLOW_SHADOWED)
 		return !(packet->tcp_flags & TCP_SYN) && is_from_target(context, packet, entry->flow.target) ?
@@ -306,10 +295,7 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	return mode_reply_confirms(context, packet, entry, settings) ? STEP_CONFIRM : STEP_TRANSLATE;
 }
 
-/*
- * A wrapper that keeps mode_close() from being inlined into balance(). This saves BPF stack for the other functions
- * that balance() calls.
- */
+/* This wrapper is not inlined, to save BPF stack in the caller. */
 __noinline int close_unconfirmed(hook_context *context, struct scratch *scratch, struct closing *closing)
 {
 	if (scratch && closing)

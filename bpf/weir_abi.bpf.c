@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * User space reads this object's BTF to learn the layout of the types and maps that it shares with the BPF programs.
- * The object is never loaded into the kernel.
- *
- * The BTF of the real programs is not enough: clang emits a type only if a map, a variable or a non-inlined function
- * uses it. So this file uses the shared types explicitly.
+ * Lists the types and maps shared with user space, so that clang emits BTF for all of them. This object is never loaded
+ * into the kernel.
  */
 #include "abi/diagnosis_maps.h"
 #include "abi/hello_maps.h"

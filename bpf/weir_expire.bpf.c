@@ -27,10 +27,7 @@
 #define LASTING_SECONDS 10
 
 /*
- * Whether a flow's client address may be forged. Such flows expire first when the table fills up.
- *
- * Weir cannot verify a UDP client, so it never trusts one. It cannot verify a TCP client in direct server return
- * either, but trusts that client once the connection has been active for LASTING_SECONDS.
+ * Whether a flow's client address may be forged. True for UDP, and for short-lived TCP flows with direct server return.
  */
 static __always_inline bool may_be_forged(const struct flow *flow, const struct settings *settings)
 {
@@ -39,14 +36,8 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
 }
 
 /*
- * Whether the table is so full that this timed-out flow should be freed. While there is room, Weir keeps
- * timed-out flows in case their traffic resumes.
- *
- * A flow that may be forged is freed as soon as the table is half full.
- *
- * Other flows are kept longer, so that a flood does not displace real connections. They are freed if either:
- * - the table is three quarters full (the high watermark), or
- * - half of the table is taken by flows that cannot be part of a flood (verified TCP in the NAT modes).
+ * Whether the table is too full to keep this timed-out flow. Flows that may be forged go first, so that a flood does
+ * not displace real connections.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -58,11 +49,8 @@ static __always_inline bool is_under_pressure(const struct expiry *expiry, const
 }
 
 /*
- * Whether the flow table is at least three quarters full. If so, Weir makes room by quickly removing flows that their
- * clients have reset. Normally it keeps these flows, in case the RST was forged.
- *
- * The count leaves out UDP and direct server return flows (expiry->datagrams). They are easy to forge, so an attacker
- * could otherwise use them to trigger the quick removal.
+ * Whether the flow table is at least three quarters full. UDP and DSR flows are not counted, because they are easy to
+ * forge.
  */
 static __always_inline bool is_above_high_watermark(const struct expiry *expiry, const struct settings *settings)
 {
@@ -70,12 +58,8 @@ static __always_inline bool is_above_high_watermark(const struct expiry *expiry,
 }
 
 /*
- * Returns how long an idle flow stays in the table. While the table has room, flows get extra time:
- *
- * - An open flow outlives its idle timeout, because the target may still answer. It stays as long as
- *   RFC 5382 (TCP) or RFC 4787 (UDP) asks.
- * - A flow that the client has reset gets the full idle timeout instead of the short closing timeout, because
- *   the RST may be forged.
+ * Returns the idle time after which a flow is freed. The time is generous unless the table is filling up, because a
+ * connection that looks dead may be alive. For example, an RST can be forged.
  */
 static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, const struct settings *settings,
 					  const struct expiry *expiry)
@@ -89,11 +73,8 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*
-	 * The client has closed a direct server return (DSR) connection. The target may still be sending, which Weir
-	 * cannot see, so keep the flow for its full idle timeout.
-	 *
-	 * But if UDP and DSR flows (expiry->datagrams) take up a quarter of the flow table, use the shorter closing
-	 * timeout to make room.
+	 * With direct server return, we see the client's FIN but never the target's. So use the short closing timeout
+	 * only if there are too many UDP and DSR flows.
 	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
@@ -102,12 +83,7 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 		       retention;
 }
 
-/*
- * Returns how long a flow may go without packets before Weir marks it as idle (FLOW_SILENT).
- *
- * The time is shorter if the connection seems to be over, for example after a client's RST. A forged RST does no harm
- * here, because marking a flow as idle does not stop Weir from forwarding its packets.
- */
+/* Returns how long a flow may go without packets before it counts as idle. Idle flows are still forwarded. */
 static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word, const struct settings *settings)
 {
 	__u32 timeout = flow_timeout(flow_proxy(flow), state_of(word), flow->protocol);
@@ -117,11 +93,8 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 }
 
 /*
- * Whether to report a failed handshake when this half-open flow times out.
- *
- * A NAT flow is not reported if the target seems to have replied on an unexpected interface (ANSWERED_UNPROVEN),
- * because its handshake may have succeeded. This exception does not apply to direct server return, where that flag is
- * always set.
+ * Whether this timed-out flow counts as a failed handshake. A NAT flow that got an unverified reply may have succeeded,
+ * so it does not count.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -133,10 +106,7 @@ static __always_inline struct flow_entry *expiry_entry(void)
 	return bpf_map_lookup_elem(&expiry_scratch, &(__u32){ 0 });
 }
 
-/*
- * If this flow's handshake has failed, copies the flow to the scratch buffer expiry_entry() and returns true. The
- * caller needs the copy, because it removes the flow from the table before it reports the failure.
- */
+/* If the flow's handshake has failed, copies the flow to expiry_entry() and returns true. */
 __noinline bool load_if_failed(__u32 id)
 {
 	const struct flow_bucket *bucket = bucket_of(id);
@@ -149,13 +119,7 @@ __noinline bool load_if_failed(__u32 id)
 	return true;
 }
 
-/*
- * Frees a half-open flow that has timed out.
- *
- * If the TCP handshake did not complete, this function normally counts a timeout against the target. It does not if a
- * flag in flow->answered shows that the target may have answered after all (ANSWERED_* in abi/flow.h). For example,
- * with direct server return, the answer bypasses this host.
- */
+/* Frees a half-open flow that has timed out. */
 static __always_inline void half_open_expire(__u32 id, const struct flow *flow, __u64 word, __u32 seen)
 {
 	const __u32 proxy = flow_proxy(flow), target = flow->target; /* read before the record is freed */
@@ -206,21 +170,16 @@ __noinline int flow_examine(__u32 id)
 	word = flow_word(flow);
 	protocol = flow->protocol;
 	/*
-	 * Read the timestamp after the state ("word"); load_after() enforces this order. Another CPU may be closing the
-	 * flow in track_close(), which writes the timestamp first and the state second. With unordered reads, we could
-	 * apply a closed flow's short timeout to the old timestamp, and expire the flow too early.
-	 *
-	 * Read the timestamp only once ("volatile"). record_free() later compares it with the current timestamp, and
-	 * keeps the flow if a packet has arrived in between.
+	 * Read the timestamp exactly once, and after the state. Otherwise, if another CPU is closing the flow, we could
+	 * see the new state with the old timestamp and expire the flow too early.
 	 */
 	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
 	idle = elapsed(seen, now);
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
 		/*
-		 * In direct server return, Weir never sees replies, so a half-open flow may be a working connection.
-		 * has_timed_out() therefore gives it the timeout of an established flow. But if the client has sent
-		 * nothing except a SYN, the shorter SYN timeout is enough.
+		 * Half-open DSR flows normally get a long timeout. Use the short SYN timeout if the client has sent
+		 * only a SYN.
 		 */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
@@ -252,14 +211,9 @@ __noinline int flow_examine(__u32 id)
 #define MAX_AGE 0x70000000u /* in jiffies; a greater age would soon wrap around and look like a future time */
 
 /*
- * Asks user space to send a TCP keepalive probe for this flow, if one is due. Returns whether it asked.
+ * If a keepalive probe is due and "may_send" is true, asks user space to send it and returns true.
  *
- * Probes apply to open flows, and to flows that Weir has aborted (see deleted.h). They are repeated until the
- * endpoints answer or the retries run out.
- *
- * mark:     if true, first schedules probes for the flow if it is open and has been idle for a second. Used for
- *           ORDER_PROBE_ALL.
- * may_send: if false, only the schedule is updated, and no probe is requested.
+ * Set "mark" to start probing an idle flow.
  */
 __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 {
@@ -278,9 +232,8 @@ __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 }
 
 /*
- * Asks user space to send a TCP keepalive probe for one flow in this bucket, if any flow is due. Other due flows wait
- * for later scans, which avoids a burst of probes. If "mark" is true, this function also schedules probes for the
- * bucket's idle flows.
+ * Requests at most one TCP keepalive probe for this bucket, to avoid bursts. If "mark" is true, first marks idle flows
+ * as needing a probe.
  */
 __noinline int bucket_probe(__u32 index, bool mark)
 {
@@ -298,12 +251,7 @@ __noinline int bucket_probe(__u32 index, bool mark)
 	return 0;
 }
 
-/*
- * Checks each flow in a bucket for a timeout.
- *
- * As a shortcut, established flows with no flags and recent traffic are skipped. "Recent" is judged by the global
- * timeouts, so the shortcut is turned off if any proxy may have its own timeouts.
- */
+/* Checks each flow in a bucket for a timeout. */
 __noinline int bucket_examine(__u32 number)
 {
 	const struct settings *settings = settings_find();
@@ -320,11 +268,8 @@ __noinline int bucket_examine(__u32 number)
 		if (bucket->tag[way] <= TAG_V6_ADDRESSES)
 			continue;
 		/*
-		 * Cap the flow's age at MAX_AGE, so that the age cannot wrap around.
-		 *
-		 * Another CPU may have created the flow after "now" was read. Then now - flow->created would underflow,
-		 * and the flow would look very old. Adding one second (hz) to both sides of the comparison prevents the
-		 * underflow.
+		 * Cap the flow's age so that it cannot wrap around. The extra second (hz) allows for flows created just
+		 * after "now".
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * The programs for SNI routing (delayed binding); see sni/bind.h. The programs in weir_tc.bpf.c tail-call weir_hello
- * for packets of connections that have no target yet. weir_hello runs at TC because it must turn one packet into
- * several, which XDP cannot do. This is a separate object file, so that hosts without SNI routes neither verify it nor
- * allocate its tables.
+ * The programs for SNI routing; see sni/bind.h. They run at TC, because XDP cannot turn one packet into several. They
+ * are loaded only if SNI routes are configured.
  */
 #include "balance.h"
 #include "flow/late_replica.h"
@@ -37,10 +35,7 @@ static __always_inline const struct route *hook_route(void)
 	return binding && binding->has_route ? &binding->route : NULL;
 }
 
-/*
- * balance() calls this function to parse a packet. In this program there is nothing to do, because bind() has already
- * parsed the packet before balance() runs.
- */
+/* Does nothing, because this program has already parsed the packet. */
 static __always_inline enum step hook_parse(hook_context *context, struct scratch *scratch, bool egress)
 {
 	(void)context;
@@ -49,10 +44,7 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 	return STEP_FIND_CONFIRMED;
 }
 
-/*
- * Whether the packet's flow may exist even though the lookup failed. A lookup can fail while another CPU is confirming
- * the flow, or while an upgrade is copying flows from the old maps.
- */
+/* Whether the failed lookup may have missed an existing flow, because of a race or an upgrade in progress. */
 static __always_inline bool flow_may_appear(struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -64,10 +56,8 @@ static __always_inline bool flow_may_appear(struct scratch *scratch)
 }
 
 /*
- * Rejects a packet that balance() could not forward, by sending an error to the client.
- *
- * With SNI routing, the packet may be a SYN that Weir itself has generated for the target. The client has already
- * completed its handshake with Weir by then, so this function resets the client's connection.
+ * Tells the client that forwarding failed. With SNI routing, the client may already be connected to Weir, and then gets
+ * an RST.
  */
 __noinline int bind_reject(hook_context *context, struct scratch *scratch)
 {
@@ -114,10 +104,7 @@ static __always_inline void entry_request_key(struct flow_key *key, const struct
 	key->protocol = packet->key.protocol;
 }
 
-/*
- * Determines whether the packet comes from a client or a target, and stores the details of its connection in "scratch"
- * and "binding". Returns BIND_BALANCE if the packet needs no SNI routing.
- */
+/* Finds out whether a client or a target sent the packet. Returns BIND_BALANCE if it needs no SNI routing. */
 __noinline enum bind_step find_sender(struct scratch *scratch, struct hello_scratch *binding)
 {
 	const struct settings *settings = settings_find();
@@ -145,10 +132,7 @@ __noinline enum bind_step find_sender(struct scratch *scratch, struct hello_scra
 	return BIND_MATCH_CLIENT;
 }
 
-/*
- * Parses the packet, and returns the first step of SNI routing to run. If that step needs the connection's state
- * (struct hello), this function also locks the hash bucket and searches it for the connection.
- */
+/* Parses the packet and returns the first SNI routing step. May return with a lock held (binding->is_locked). */
 __noinline enum bind_step classify_packet(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
 	struct packet *packet;
@@ -173,8 +157,7 @@ __noinline enum bind_step classify_packet(hook_context *context, struct scratch 
 		if (binding->flags & SERVICE_SNI)
 			return BIND_ANSWER_SYN;
 		/*
-		 * Remove any half-open flow for this client address and port. Such a flow can be left over from SNI
-		 * routing if the listener's SNI routes were removed recently.
+		 * The listener may have used SNI routing until recently. Remove any half-open flow left from that time.
 		 */
 		record_remove(&scratch->entry, HALF_OPEN);
 		return BIND_BALANCE;
@@ -222,10 +205,7 @@ static __always_inline enum bind_step bind(hook_context *context, struct scratch
 	return step;
 }
 
-/*
- * Reports a client that SNI routing refused before creating a flow. The client's addresses and ports come from
- * scratch->entry, which stays intact after a refusal.
- */
+/* Reports a refused client to user space. The client has no flow, so its address is taken from scratch->entry. */
 static __always_inline void report_refused_client(struct scratch *scratch, const struct hello_scratch *binding)
 {
 	if (binding->reason == REASON_DENIED || binding->reason == REASON_SOURCE_LIMITED ||

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Counts the redirected XDP frames that the outgoing NIC did not accept. The kernel drops these frames after the XDP
- * program has returned, so only tracepoints can see the drops. If a NIC accepts no XDP frames at all, this program
- * turns off XDP redirects to that NIC. Later packets for the NIC are forwarded by the TC program.
+ * An XDP redirect can fail after the XDP program has returned. These tracepoint programs count such failures, and turn
+ * off redirects to NICs that do not support them.
  */
 #include <linux/bpf.h>
 #include <asm-generic/errno.h>

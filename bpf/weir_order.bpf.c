@@ -34,11 +34,7 @@ static __always_inline enum order_result order_probe_all(void)
 	return ORDER_DONE;
 }
 
-/*
- * Looks up one of this node's flows by client and VIP. The result is written over *order, in two parts:
- * - a struct flow. Its state is FLOW_NONE if no flow was found;
- * - a struct flow_addresses. Its field "pad" holds the flow's id.
- */
+/* Looks up a flow, and overwrites *order with the flow and its addresses. If none is found, the state is FLOW_NONE. */
 static __always_inline void order_read(struct flow_order *order, struct flow_entry *entry)
 {
 	struct flow *flow = (void *)order;
@@ -111,8 +107,7 @@ __noinline bool order_run(__u32 index)
 		return true;
 	}
 	/*
-	 * ORDER_PUT stores a peer's flow, which is usually not in the table yet. To save time, check once whether any
-	 * record has this flow's hash tag. If none has, the lookups in order_dispatch() can skip their searches.
+	 * Optimization: if a quick scan shows that the flow is not in the table, order_dispatch() can skip its lookups.
 	 */
 	if (order->work == ORDER_PUT)
 		entry_scan_tags(&scratch->entry);
@@ -124,10 +119,7 @@ __noinline bool order_run(__u32 index)
 #define PREFETCHED_ORDERS 16
 _Static_assert(FLOW_ORDERS % PREFETCHED_ORDERS == 0, "the command list must consist of whole groups");
 
-/*
- * Each command from user space refers to one flow. For the command at "index", returns the flow table position that its
- * flow hashes to, encoded as a flow id. Returns NO_FLOW if there are no more commands.
- */
+/* Returns the preferred table slot for the flow in flow_orders[index], or NO_FLOW at the end of the list. */
 __noinline int order_locate(__u32 index)
 {
 	const struct flow_order *order = bpf_map_lookup_elem(&flow_orders, &(__u32){ index });
@@ -141,9 +133,8 @@ __noinline int order_locate(__u32 index)
 }
 
 /*
- * Prefetches the flow table memory that a group of commands will need. Returns false at the end of the command list.
- *
- * The CPU overlaps cache misses only if few instructions lie between the loads, so all hashes are computed first.
+ * Prefetches the flows for a batch of commands. Returns false at the end of the list. Hashing has its own loop so that
+ * the prefetches run back to back.
  */
 __noinline bool order_prefetch(__u32 first)
 {
@@ -156,10 +147,7 @@ __noinline bool order_prefetch(__u32 first)
 
 		if (!bucket)
 			return false;
-		/*
-		 * Prefetch two adjacent records, because an IPv6 flow occupies both, and a new IPv4 flow may use
-		 * either. Passing FAMILY_V6 makes bucket_prefetch() fetch both.
-		 */
+		/* Prefetch both slots that the flow may use. FAMILY_V6 here just means "two slots". */
 		bucket_prefetch(bucket, pair_of(ids[i]), FAMILY_V6);
 	}
 	return true;

@@ -1,12 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * The BPF programs for the TC hooks. At TC, packets may be segmented later (GSO) and may have partial checksums.
- *
- * The ingress program handles all packets that XDP has passed on. The egress program translates two kinds of replies:
- * those from a target on this host, and those that the kernel forwards because Weir could not redirect them.
- *
- * Packets that are not ours, or that the kernel will forward, continue to the next program on the interface
- * (TC_ACT_UNSPEC).
+ * The TC programs. Ingress handles the packets that XDP passed on. Egress translates replies that come from this host's
+ * network stack.
  */
 #include "balance.h"
 #include "explain.h"
@@ -70,10 +65,8 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 }
 
 /*
- * Tail-calls weir_hello, the SYN proxy that reads the TLS ClientHello.
- *
- * On arm64, a program with BPF subprograms can make tail calls only since Linux 6.0. On older arm64 kernels, the packet
- * is dropped instead. To detect the version, the code tests for an unrelated helper that was added in 6.0.
+ * Tail-calls weir_hello, or drops the packet if the kernel cannot do that (arm64 before Linux 6.0). The syncookie
+ * helper is new in 6.0, and serves only as a version check.
  */
 static __always_inline int hand_over(hook_context *context)
 {
@@ -83,11 +76,8 @@ static __always_inline int hand_over(hook_context *context)
 }
 
 /*
- * Whether this packet is a reply that a peer has already translated, because the target runs on that peer (see
- * endpoint.h). If so, sets up scratch->rewrite to forward the reply to the client unchanged.
- *
- * The kernel cannot forward such a reply. Its source is the VIP, which is an address of this host, so the kernel would
- * drop it as a martian.
+ * Whether a peer has already translated this reply. If so, prepares to forward it unchanged. The kernel would drop it,
+ * because its source is our own VIP.
  */
 __noinline bool find_translated_reply(hook_context *context, struct scratch *scratch)
 {
@@ -179,11 +169,7 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	if ((scratch->reason == REASON_NOT_IP || scratch->reason == REASON_PROTOCOL) &&
 	    is_left_to_other_master(context, &scratch->packet))
 		return drop(REASON_OTHER_MASTER);
-	/*
-	 * Weir normally answers an oversized packet with an ICMP error that reports the path MTU. But a very small MTU
-	 * may have been forged by an attacker. A full NAT target would apply it to all clients that share the NAT
-	 * source address, and slow them all down. So in that case, drop the packet without an answer.
-	 */
+	/* If the MTU is suspiciously small, drop the packet without sending an ICMP error; see SHARED_MTU_MIN. */
 	if (scratch->reason == REASON_TOO_BIG &&
 	    !mode_may_report_mtu(&scratch->rewrite, scratch->rewrite.direction == DIRECTION_REPLY,
 				 scratch->rewrite.hop.mtu))

@@ -78,9 +78,8 @@ int weir_xdp(struct xdp_md *context)
 }
 
 /*
- * The program for interfaces whose packets may have a partial checksum (checksum offload). Such packets come from this
- * host or from another VM on the same machine, or were merged by GRO. XDP cannot detect a partial checksum reliably, so
- * this program passes suspect packets to TC, which can.
+ * The XDP program for interfaces that can receive partial checksums, for example from a local VM. It leaves such
+ * packets to TC.
  */
 SEC("xdp.frags")
 int weir_xdp_local(struct xdp_md *context)
@@ -89,8 +88,8 @@ int weir_xdp_local(struct xdp_md *context)
 }
 
 /*
- * Like weir_xdp_local(), but for generic XDP. Do not use SEC("xdp.frags") here. The kernel would copy each packet and
- * lose its Ethernet header offset, which the TC program needs (seen in Linux 6.18).
+ * The entry point for generic XDP. Its section must be plain "xdp". With "xdp.frags", the TC program cannot find the
+ * Ethernet header (seen in Linux 6.18).
  */
 SEC("xdp")
 int weir_xdp_generic(struct xdp_md *context)

@@ -196,19 +196,17 @@ struct {
 } settings SEC(".maps");
 
 /*
- * An alias for the only value in the map "settings". Using this global variable saves a map lookup and a register.
+ * Gives direct access to the settings, without a map lookup.
  *
- * The alias works because user space tells libbpf to use that map as the .bss section. So this must remain the only
- * global variable.
+ * Do not add other global variables: the map "settings" serves as the entire .bss section.
  */
 struct settings settings_value;
 
 /*
- * The MAC addresses of other backend servers, for direct server return. User space fills this map only if this host is
- * both a load balancer and a backend server for the same VIP.
+ * Prevents a packet from being load-balanced twice.
  *
- * The other servers may run Weir too. A packet from one of their MACs has already been load-balanced, so this host must
- * not balance it again. See is_for_own_server() in endpoint.h.
+ * With direct server return, several hosts can each be both load balancer and backend. This map lists the MACs of the
+ * other backends, so that this host can recognize the packets they forward. See endpoint.h.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);

@@ -55,10 +55,8 @@ struct failure {
 WEIR_ASSERT_SIZE(struct failure, 80);
 
 /*
- * Records when a connection's failure was counted, so that retransmissions are not counted again. A hash identifies the
- * connection.
- *
- * flow/late_replica.h uses the same struct to record when an unknown connection was first seen.
+ * Remembers a failed connection, so that its failure is counted only once. flow/late_replica.h also uses it to remember
+ * unknown connections.
  */
 struct failure_mark {
 	__u32 hash;
@@ -76,11 +74,7 @@ struct budget {
 };
 WEIR_ASSERT_SIZE(struct budget, 8);
 
-/*
- * The kinds of report that the data path sends to user space: one for each value of enum failure_kind, followed by
- * packet traces. Each kind has its own rate limit, so that a flood of one kind cannot suppress the others. These
- * numbers are the keys of the maps "budgets" and "omitted".
- */
+/* Identifies a rate limit on reports to user space. Each kind of failure has its own limit, and so do packet traces. */
 enum budget_number {
 	BUDGET_TRACE = FAILURE_KINDS,
 	BUDGETS,
@@ -133,10 +127,8 @@ struct tracing {
 	struct trace trace;
 	__u32 is_active;
 	/*
-	 * The per-reason packet counters (low 32 bits), copied from the map "verdicts" before the packet is handled.
-	 * Afterwards, the counter that has changed shows what happened to the packet.
-	 *
-	 * "| 1" rounds the length up to an odd number, which avoids padding in the struct.
+	 * The packet counters before this packet was handled. Comparing them with their new values shows what happened
+	 * to the packet. "| 1" avoids struct padding.
 	 */
 	__u32 verdicts[REASON_COUNT | 1];
 };
@@ -153,25 +145,19 @@ enum choice_by {
 	BY_DATAGRAM = 6, /* each datagram selects its own target */
 };
 
-/*
- * A "weir explain" query and its answer. User space sets "name", "wildcard", "interface", and the client and VIP in
- * "ends". The BPF program weir_explain fills in the rest.
- */
+/* A "weir explain" query. User space describes a connection, and the BPF program fills in how it would be forwarded. */
 struct question {
 	struct flow_ends ends;
 	struct sni_key name;
 	struct sni_key wildcard;
 	__u32 interface;   /* the incoming interface */
-	__u16 reason;	   /* the enum reason that Weir would count for the packet */
-	/*
-	 * True if the queried connection has a flow record, but has already ended. "weir explain" then predicts the
-	 * target for a new connection from the same client port.
-	 */
+	__u16 reason;	   /* what Weir would do with the packet; see enum reason */
+	/* True if the connection was found, but has already ended. */
 	__u16 is_over;
 	__u32 group_offset; /* the start of the target group's Maglev table in the map "slots" */
 	__u32 group_size;
 	__u32 hop_interface;
-	__u32 age;	   /* in jiffies; age, idle, state and owner are valid only if the connection has a flow */
+	__u32 age;	   /* the flow's age in jiffies, if a flow was found */
 	__u32 idle;
 	__u8 state;
 	__u8 owner;
@@ -181,7 +167,7 @@ struct question {
 	__be32 next_hop[4];
 	__be16 source_port;
 	__u8 next_hop_family;
-	__u8 named;	   /* which key matched an SNI route: 1 for "name", 2 for "wildcard", 0 for neither */
+	__u8 named;	   /* the SNI match: 0 = none, 1 = exact, 2 = wildcard */
 };
 WEIR_ASSERT_SIZE(struct question, 660);
 

@@ -13,8 +13,8 @@ enum direction {
 };
 
 /*
- * The states of a flow. A flow that a packet opens is "half open" at first. It becomes "confirmed" once its client is
- * validated, for example by a completed TCP handshake. See flow/state.h for the transitions.
+ * The life cycle of a flow (see flow/state.h). A TCP flow, for example, is "half open" during its handshake and
+ * "confirmed" afterwards.
  */
 enum flow_state {
 	FLOW_NONE = 0,		 /* the record is free */
@@ -23,20 +23,16 @@ enum flow_state {
 	FLOW_PICKED_UP = 3,	 /* half open: the connection was first seen mid-stream, without a SYN */
 	FLOW_UDP_NEW = 4,	 /* half open: only the client has sent datagrams */
 	FLOW_ESTABLISHED = 5,	 /* confirmed (for example by a TCP handshake), and neither closed nor timed out */
-	FLOW_CLOSING = 6,	 /* was established; both ends have closed, or the target has sent an RST */
+	FLOW_CLOSING = 6,	 /* closed by both ends, or reset by the target */
 	FLOW_REPLACED = 7,	 /* the flow has ended, and the expiry timer will free its record */
 	FLOW_UDP_ANSWERED = 8,	 /* half open: the target has sent a datagram */
 	FLOW_PICKED_UP_FIN = 9,	 /* the connection was first seen mid-stream, and the client has sent a FIN */
 	FLOW_SHADOWED = 10,	 /* a replica of a flow that a peer owns */
 	/* The flow was established, but has exceeded its idle timeout. Weir keeps it while the flow table has room. */
 	FLOW_SILENT = 11,
-	/*
-	 * A valid connection that could not become FLOW_ESTABLISHED, because the flow table was full. Weir forwards its
-	 * packets normally, but may evict its record to make room for a new flow. Eviction takes half-open flows first,
-	 * and flows in this state after them.
-	 */
+	/* A connection that was accepted while the flow table was full. It works normally, but may be evicted. */
 	FLOW_GUEST = 12,
-	/* The same as FLOW_GUEST above, except that the target has sent a FIN. The flow can still be evicted. */
+	/* A FLOW_GUEST whose target has sent a FIN. */
 	FLOW_GUEST_CLOSING = 13,
 	/*
 	 * A UDP flow of a listener that balances each datagram separately (:per-datagram). The record is only used to
@@ -53,10 +49,10 @@ enum flow_flag {
 	FLOW_DELETED = 8,	    /* Weir has ended the flow, for example at an operator's request */
 	FLOW_CLOSED_BY_TARGET = 16, /* the target has finished closing: it sent an RST, or its FIN and final ACK */
 	/*
-	 * This node has taken the flow over from a peer. The flag has two uses:
-	 * - In an EVENT_OPENED event, it tells user space that the connection is not new.
-	 * - In a flow record, it means that this node has not seen a packet of the flow yet. The packets may still
-	 *   go through the peer, so Weir must not reset the flow as idle. See resets_when_idle() in flow/state.h.
+	 * Set when this node takes a flow over from a peer, and cleared by the flow's next packet. Until then, the
+	 * traffic may still go through the peer, so the flow must not be reset for being idle.
+	 *
+	 * In EVENT_OPENED, the flag means that the connection is not new.
 	 */
 	FLOW_PROMOTED = 32,
 	/*
@@ -137,14 +133,11 @@ struct flow {
 	 * this is the time when the peer last reported the flow.
 	 */
 	__u32 seen;
-	/*
-	 * The flow's start time. For TCP, Weir resets it to the current time when the handshake completes, and also
-	 * when it sends a PROXY header.
-	 */
+	/* When the flow started. Updated when the TCP handshake completes or a PROXY header is sent. */
 	__u32 created;
 	union {
 		__u32 acknowledgment;  /* TCP in FLOW_SYN_RECEIVED: the ACK number that completes the handshake */
-		__u32 fin_acknowledgment; /* TCP with FLOW_FIN_CLIENT: the ACK number for the client's FIN */
+		__u32 fin_acknowledgment; /* the ACK number that acknowledges the client's FIN */
 		/*
 		 * For a SYN-proxied flow (MODE_SPLICED), the offset added to the target's sequence numbers; see
 		 * mode/splice.h.
@@ -153,20 +146,14 @@ struct flow {
 		/* UDP only: the time of the last check that the flow's target is still usable. */
 		__u32 target_checked;
 		__u32 udp_timeout;     /* the idle timeout of a half-open UDP flow; 0: use the global timeout */
-		/*
-		 * The state of SYN retries: the number of retries left, and the targets already tried; see
-		 * flow/retry.h. Valid only in FLOW_SYN_SENT, and unused with direct server return.
-		 */
+		/* In FLOW_SYN_SENT: how many retries are left, and which targets were tried. See flow/retry.h. */
 		__u32 retries;
 	};
 	__u8 proxy[3];	  /* the proxy's ID, low byte first */
 	union {
 		/* For a replica of a peer's flow (FLOW_SHADOWED), the peer's index in the map "shadow_owners". */
 		__u8 owner;
-		/*
-		 * The state of the TCP keepalive probes, for an established flow or one that an operator has deleted;
-		 * see flow/probe.h. It is 0 while the flow is half open.
-		 */
+		/* TCP keepalive state; see flow/probe.h. */
 		__u8 probes;
 	};
 	union {
@@ -179,11 +166,8 @@ struct flow {
 	};
 	union {
 		/*
-		 * In an established flow: the packet and byte counts. They are flushed to the map "totals" before they
-		 * overflow; see flow/totals.h.
-		 *
-		 * During a handshake with the PROXY protocol: the upper 32 bits hold the sequence number of the
-		 * client's first byte.
+		 * Packet and byte counters; see flow/totals.h. During the handshake, the PROXY protocol borrows the
+		 * upper 32 bits for the client's sequence number.
 		 */
 		__u64 recent_totals;
 		/* In FLOW_SYN_SENT, the time of the client's SYN in microseconds, or 0 if it was not measured. */
@@ -193,18 +177,15 @@ struct flow {
 	};
 	__be16 source_port; /* MODE_FULL_NAT: the port that replaces client_port; 0 in other modes */
 	/*
-	 * The source address for full NAT, as an index in the map "sources". The special value SOURCE_VIP selects the
-	 * flow's VIP.
-	 *
-	 * Other modes store a constant here: 0 for plain NAT, and SOURCE_VIP for direct server return.
+	 * Selects the NAT source address:
+	 * - full NAT: an index in the map "sources", or SOURCE_VIP to use the VIP
+	 * - plain NAT: always 0
+	 * - direct server return: always SOURCE_VIP
 	 */
 	__u8 source;
 	__u8 mode;	    /* enum flow_mode */
 	__u16 hop_checked;  /* when client_hop was looked up, in units of 32 jiffies */
-	/*
-	 * Flags that record what happened during the handshake (ANSWERED_*). After the handshake, a flow that uses the
-	 * PROXY protocol reuses this field for the GUARD_* flags of mode/proxy_guard.h.
-	 */
+	/* ANSWERED_* flags during the handshake, and GUARD_* flags afterwards (see mode/proxy_guard.h). */
 	__u8 answered;
 	/*
 	 * The TCP window scales of a SYN-proxied flow (MODE_SPLICED), encoded as mode/splice.h describes. The value is
@@ -220,9 +201,8 @@ WEIR_ASSERT_SIZE(struct flow, 64);
  */
 
 /*
- * This host cannot verify whether the target has answered. The bit is set in two cases:
- * - A reply arrived on an interface that does not lead to the target, so the reply may be forged.
- * - The flow uses direct server return (MODE_DSR), so its replies bypass this host.
+ * The target may have answered, but Weir cannot be sure. With direct server return, for example, Weir never sees the
+ * replies.
  */
 #define ANSWERED_UNPROVEN 1
 /*
@@ -231,11 +211,7 @@ WEIR_ASSERT_SIZE(struct flow, 64);
  * flow/direct.h.
  */
 #define ANSWERED_DIRECT 2
-/*
- * Full NAT: the client has sent an RST during the handshake. Weir keeps the flow after the first RST, because the
- * client may only be rejecting a stale ACK from the target, and will then retransmit its SYN. See
- * full_nat_outlives_reset() in mode/full_nat.h.
- */
+/* The client sent an RST during the handshake. Used only with full NAT; see full_nat_outlives_reset(). */
 #define ANSWERED_RESET 4
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
 #define ANSWERED_REFUSED 16 /* the target has refused the SYN, so a retransmitted SYN goes to another target */
@@ -247,10 +223,7 @@ WEIR_ASSERT_SIZE(struct flow, 64);
 
 /* The full addresses of a flow that has an IPv6 address. They are stored in the cache line after the flow's record. */
 struct flow_addresses {
-	/*
-	 * Always 0, so that lookups do not mistake this struct for a flow record. This field overlaps the state field
-	 * of struct flow, and state 0 means "free".
-	 */
+	/* Always 0, so that lookups do not mistake this struct for a flow. */
 	__u64 none;
 	__be32 client[4];
 	__be32 vip[4];
@@ -262,14 +235,11 @@ WEIR_ASSERT_SIZE(struct flow_addresses, 64);
 #define FLOW_WAYS 30
 
 /*
- * A bucket of the flow table. The table is set-associative, like a CPU cache: a bucket has 30 positions ("ways"), and
- * each holds one record. A flow with an IPv6 address needs two adjacent positions, starting at an even index.
- *
- * A lookup reads the hash tags and then a record. The tags are stored next to the records, so both are nearly always in
- * the same memory page. That saves a TLB miss.
+ * A hash bucket of the flow table, with room for 30 records. An IPv6 flow takes two adjacent records, starting at an
+ * even index.
  */
 struct flow_bucket {
-	__u16 tag[FLOW_WAYS];	    /* a 16-bit hash of each record's client address and port; 0: a free position */
+	__u16 tag[FLOW_WAYS];	    /* a hash of the client's address and port; 0 if unused */
 	__u16 lru_clock;	    /* a logical clock that provides the values for lru_stamp */
 	__u8 inserts;		    /* counts insertions, so that a CPU can detect a concurrent insertion */
 	__u8 overflowed;	    /* nonzero if some flows did not fit here and were stored in the next bucket */
@@ -310,8 +280,8 @@ struct check {
 	__be32 vip[4];
 	__be32 target[4];
 	/*
-	 * Used only if one of the VIP and the target is IPv4 and the other is IPv6. Weir then translates the health
-	 * check's packets to the VIP's family, and gives them this source address, which belongs to this host.
+	 * The local address that the health check appears to come from. Used only if the VIP and the target have
+	 * different IP versions.
 	 */
 	__be32 client[4];
 	struct tunnel tunnel;
@@ -320,7 +290,7 @@ struct check {
 	__be32 source[4]; /* the source address of the check's socket */
 	__be32 sequence;  /* the sequence number of the check's SYN */
 	__u16 has_begun;  /* the SYN has been sent */
-	__u16 has_ended;  /* another connection has reused the check's port, so this entry is stale */
+	__u16 has_ended;  /* this entry is stale, because its port was reused */
 };
 WEIR_ASSERT_SIZE(struct check, 80);
 

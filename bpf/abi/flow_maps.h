@@ -10,11 +10,9 @@
 #define WEIR_CONNECTIONS 100000
 
 /*
- * The flow table, see flow/table.h. Writer: data path. To change a flow, user space sends the data path a command
- * (struct flow_order).
+ * The flow table; see flow/table.h. Only the BPF programs write to it.
  *
- * The map is never memory-mapped. BPF_F_MMAPABLE is set only to align the map to a page, so that no record straddles
- * two cache lines.
+ * BPF_F_MMAPABLE is set only to get page-aligned memory.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
@@ -25,10 +23,8 @@ struct {
 } flows SEC(".maps");
 
 /*
- * Holds the port index, a table that finds a flow by its NAT source port (see flow/port_index.h).
- *
- * The index is the only element of this map of maps. To save memory, user space creates the index only when a listener
- * needs source NAT. The data path writes the entries of the index.
+ * Finds a flow by its NAT source port; see flow/port_index.h. To save memory, the inner map is created only when source
+ * NAT is used.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY_OF_MAPS);
@@ -72,10 +68,7 @@ struct {
 	__type(value, struct expiry);
 } expiry_state SEC(".maps");
 
-/*
- * Tracks connections that pass through this host to a target's own address instead of a VIP; see flow/direct.h. The key
- * is the connection's 5-tuple in the reply direction. Writer: data path.
- */
+/* Connections made directly to a target, bypassing the VIP; see flow/direct.h. Keyed by the reply's 5-tuple. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 16384);

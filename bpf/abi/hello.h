@@ -20,13 +20,7 @@ struct sni_key {
 };
 WEIR_ASSERT_SIZE(struct sni_key, 264);
 
-/*
- * The result of parsing a connection's first bytes as a TLS ClientHello.
- *
- * A connection that matches no SNI route normally falls back to the source routes, and then to the default target
- * group. With SERVICE_REJECT_UNNAMED, four outcomes reset the connection instead: HELLO_UNREADABLE, HELLO_NOT_TLS,
- * HELLO_SILENT and HELLO_INCOMPLETE.
- */
+/* The result of parsing a connection's first bytes as a TLS ClientHello. */
 enum hello_outcome {
 	HELLO_ROUTED = 0,	/* a route matches the server name */
 	HELLO_UNKNOWN_NAME = 1, /* no route matches the server name */
@@ -46,12 +40,7 @@ struct hello_counts {
 };
 WEIR_ASSERT_SIZE(struct hello_counts, 72);
 
-/*
- * The global state of SNI routing. User space writes "key" and "interface"; the data path writes the other fields.
- *
- * SNI routing uses a packet as its timer. This "timer packet" loops through a veth pair, and each round triggers a scan
- * of the waiting connections for timeouts; see sni/tick.h.
- */
+/* The global state of SNI routing. User space writes only "key" and "interface". */
 struct hello_state {
 	__u64 key[2];	 /* the secret for SYN cookies */
 	__u32 interface; /* the veth interface that drives SNI timeouts, see sni/tick.h; 0: none */
@@ -124,10 +113,9 @@ WEIR_ASSERT_SIZE(struct span, 4);
 #define HELLO_EXACT_MSS 64
 
 /*
- * The state of a connection during SNI routing. Weir buffers the TLS ClientHello here until it has chosen a target; see
- * sni/bind.h.
+ * Holds a connection's TLS ClientHello until Weir has chosen a target; see sni/bind.h.
  *
- * An upgrade copies this struct field by field, matching the fields by name. New fields start as 0.
+ * An upgrade copies the fields by name and sets new fields to 0.
  */
 struct hello {
 	struct arrival arrival;
@@ -143,8 +131,8 @@ struct hello {
 	__u16 window;  /* the client's latest TCP window */
 	__u16 client_mss;
 	__u16 replay_mss;
-	__u16 owed;	       /* the number of bytes acknowledged to the client, which must reach the target */
-	__u16 fin;	       /* 1 + the offset of the client's FIN in the stream; 0: no FIN has arrived */
+	__u16 owed;	       /* how many of the client's bytes Weir has acknowledged */
+	__u16 fin;	       /* the stream offset of the client's FIN, plus 1; 0: no FIN yet */
 	__u16 earlier_target;  /* the last target that served this client port, as index + 1; 0 if none */
 	__u8 way;
 	__u8 stage;
@@ -154,10 +142,7 @@ struct hello {
 	 */
 	__u8 outcome;
 	__u8 tries;    /* the number of transmissions to the target in the current stage */
-	/*
-	 * The number of wakeup packets injected so far. When this connection's timer expires, Weir injects a packet to
-	 * trigger the timeout handler, and retries every second until the handler runs. See sni/tick.h.
-	 */
+	/* Weir triggers the timeout handler by injecting a packet. This field counts those packets; see sni/tick.h. */
 	__u8 wakeups;
 	__u8 closed;   /* the FINs seen so far: FLOW_FIN_CLIENT, FLOW_FIN_TARGET, or both */
 	__u8 reset;    /* true if the client was sent an RST; the RST is repeated if the client keeps sending */
@@ -176,7 +161,7 @@ struct hello_set {
 	__u16 opened;			    /* counts the connections that have been added to this set */
 	__u16 opened_as[HELLO_WAYS];	    /* each entry's serial number, which is used to find the oldest entry */
 	__u32 hash[HELLO_WAYS];
-	__u32 evicted[HELLO_EVICTED_NOTES]; /* the evicted connections that need an RST, see eviction_note() */
+	__u32 evicted[HELLO_EVICTED_NOTES]; /* remembers evicted clients, so that Weir can send them an RST */
 	__u64 exact_mss[HELLO_EXACT_MSS];   /* a cache of clients' exact MSS values, see exact_mss_slot() */
 };
 WEIR_ASSERT_SIZE(struct hello_set, 1128);

@@ -37,9 +37,8 @@ struct {
 } route_marks SEC(".maps");
 
 /*
- * The TCP options that each proxy's targets accept. The index is proxy * 2 + (IPv6 ? 1 : 0), modulo the array's size.
- *
- * Several proxies can map to the same element. The element then holds only the options that all their targets accept.
+ * The TCP options learned from each proxy's targets. If two proxies collide in this array, only their common options
+ * are kept.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

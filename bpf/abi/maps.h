@@ -168,15 +168,8 @@ struct {
 } target_limits SEC(".maps");
 
 /*
- * In a VRRP split brain, two hosts have the same IP address. If the other host announced the address last,
- * this host drops ARP and NDP requests for it, so that neighbours get only one answer. If a neighbour has to
- * ask again, this host assumes that the other host has failed, and answers. See two_masters.h.
- *
- * This map holds the times that these rules need, in jiffies:
- *
- *   key                             value
- *   IP address                      when the other host last announced the address
- *   IP address + neighbour's MAC    when this host dropped that neighbour's request
+ * If two VRRP masters claim one IP address, only one should answer ARP and NDP requests. This map holds the timestamps
+ * (in jiffies) that two_masters.h uses to choose between them.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);

@@ -50,10 +50,8 @@ struct retiring_link {
 WEIR_ASSERT_SIZE(struct retiring_link, 8);
 
 /*
- * A wildcard interface index, for testing whether a MAC belongs to any interface of this host.
- *
- * The map "local_macs" lists this host's MACs, including VRRP virtual MACs. Its key is a MAC plus the low 16 bits of an
- * interface index. Each MAC is stored twice: with its real index, and with this wildcard.
+ * A wildcard interface index for lookups in the map "local_macs". Each MAC is stored twice: with its real index, and
+ * with this one.
  */
 #define ANY_INTERFACE 0
 #define LOCAL_MAC_MASK 0xffffffffffffULL
@@ -67,12 +65,10 @@ struct own_address {
 WEIR_ASSERT_SIZE(struct own_address, 20);
 
 /*
- * A key of the map "announcements". If two hosts are VRRP master for one address, only the host that announced
- * the address last should answer ARP and NDP requests (see two_masters.h). The map holds two kinds of timestamps:
+ * Identifies an ARP or NDP event during a VRRP split brain; see two_masters.h.
  *
- * - If "mac" is zero: when the other master last announced the address.
- * - Otherwise: when this host ignored a request from the neighbour with that MAC. If the neighbour has to ask
- *   again, this host concludes that the other master has failed.
+ * - "mac" is zero: another host announced the address.
+ * - "mac" is set: that neighbour asked for the address, and we did not answer.
  */
 struct announcement_key {
 	struct own_address address;
@@ -82,7 +78,7 @@ struct announcement_key {
 };
 WEIR_ASSERT_SIZE(struct announcement_key, 32);
 
-/* The MAC of another server that serves the same VIP with direct server return, see endpoint.h. */
+/* The key of the map "server_macs": a VIP, and the MAC address of one of its backends. */
 struct server_mac {
 	__be32 vip[4];
 	__u8 mac[6];
@@ -104,7 +100,7 @@ enum settings_flag {
 	SETTINGS_KEYED = 64, /* select targets with a keyed hash, using settings.hash_key */
 	SETTINGS_PROTECT = 128, /* drop client packets addressed to a target instead of a VIP, see output/guard.h */
 	SETTINGS_LIMIT_CONNECTIONS = 256, /* some target has :max-connections */
-	/* Set if any interface serves only existing connections. The map "retiring_links" lists these interfaces. */
+	/* Some interfaces are closed to new connections. They are listed in the map "retiring_links". */
 	SETTINGS_RETIRING = 512,
 	SETTINGS_ONLY_DSR = 1024, /* all proxies use direct server return, see flow/capacity.h */
 };
@@ -134,10 +130,7 @@ struct settings {
 	 * have a limit of the same size.
 	 */
 	__u32 max_flows;
-	/*
-	 * The flow count at which the table is considered nearly full: three quarters of max_flows. Weir uses it to
-	 * decide when to limit new flows (is_full_for_forgeable()) and when to free idle flows (weir_expire.bpf.c).
-	 */
+	/* The table counts as nearly full at this many flows: 75% of max_flows. */
 	__u32 high_watermark;
 	__u32 trace_until;   /* packets are traced until this time, see trace.h; 0: tracing is off */
 	/*
@@ -146,15 +139,13 @@ struct settings {
 	 */
 	__u32 replicates;
 	/*
-	 * A 128-bit filter that lets the data path quickly skip traffic that is not for Weir. An address selects one
-	 * bit, by the XOR of its bytes. If that bit is set, the address is certainly not a VIP or a NAT source address.
-	 *
-	 * User space clears the bit of each address that Weir uses. The bit stays clear after the address is removed.
+	 * A hash filter for skipping unrelated traffic quickly. If an address hashes to a set bit, it is neither a VIP
+	 * nor a NAT source address.
 	 */
 	__u32 no_vips[4];
 	__u32 source_rate; /* the limit on new connections per client and second, if SETTINGS_LIMIT_SOURCES is set */
 	__u32 source_burst; /* the size of a client's token bucket */
-	__u32 target_rate; /* the limit on new connections per target and second, if SETTINGS_LIMIT_TARGETS is set */
+	__u32 target_rate; /* each target's limit, in new connections per second */
 	__u32 target_burst;
 	/* Flow expiry is paused until this time; 0: not paused. User space pauses expiry to copy flows to new maps. */
 	__u32 expiry_paused_until;
@@ -172,9 +163,8 @@ struct settings {
 	__u32 port_share;  /* this node uses only the source ports for which port % port_shares == port_share */
 	__u32 port_shares;
 	/*
-	 * bpf_fib_lookup() fails if IP forwarding is disabled on the ingress interface. As a workaround,
-	 * output/next_hop.h repeats the lookup with a dummy interface that has forwarding enabled. This field is the
-	 * dummy's index, or 0 if there is none.
+	 * If the ingress interface has IP forwarding disabled, route lookups use this dummy interface instead. 0 if
+	 * there is none.
 	 */
 	__u32 route_interface;
 	__u32 proxy_options;   /* nonzero if the map "proxy_options" has elements */
@@ -190,10 +180,8 @@ struct settings {
 	 */
 	__u64 datagram_ports;
 	/*
-	 * A hint for the fast path: a bitmap of the IPv4 listeners that have IPv6 targets. Their flows are stored as
-	 * IPv6 records, so the fast path looks for an IPv6 record first. A wrong hint only slows the lookup a little.
-	 *
-	 * The data path sets a listener's bit when it translates a client's packet to IPv6; see cross_family_bit().
+	 * A bitmap of the IPv4 listeners that have IPv6 targets. It is only a hint to speed up flow lookups; see
+	 * cross_family_bit().
 	 */
 	__u64 cross_family_listeners;
 	__u32 no_server_macs; /* nonzero if the map "server_macs" is empty, so that new flows can skip the lookup */
@@ -201,18 +189,10 @@ struct settings {
 };
 WEIR_ASSERT_SIZE(struct settings, 320);
 
-/*
- * The state of the queue in which IP fragments wait for their datagram's first fragment. The queue is a veth pair, see
- * output/fragment_queue.h.
- */
+/* A queue for IP fragments that arrive out of order; see output/fragment_queue.h. */
 struct waiting_line {
 	__u32 interface; /* the veth interface that fragments are sent to; 0: there is no queue */
-	/*
-	 * The number of packets in the queue. User space sets it to 0 when it creates the queue.
-	 *
-	 * Not all of these packets are IP fragments. With the PROXY protocol, a client's TCP segments also wait here
-	 * until the target has acknowledged the PROXY header.
-	 */
+	/* The number of queued packets, whether or not they are fragments. */
 	__u32 fragments;
 	__u32 seen;	 /* when a fragment was last queued */
 };
@@ -245,10 +225,7 @@ struct event {
 	__u8 protocol;
 	__u8 family;
 	__u8 flags; /* enum flow_flag */
-	/*
-	 * The offset that is added to the target's TCP sequence numbers. It is nonzero only if this host answered the
-	 * client's SYN itself and connected to the target later (MODE_SPLICED).
-	 */
+	/* When Weir acts as a SYN proxy, it shifts the target's sequence numbers by this amount. Otherwise 0. */
 	__u32 offset;
 	__u8 scales; /* the TCP window scales, encoded as in struct flow */
 	__u8 mode;
@@ -263,10 +240,7 @@ struct expiry {
 	struct bpf_timer timer;
 	/* The number of this node's own flows. A flow is counted from when it is established until it is freed. */
 	__s64 flows;
-	/*
-	 * The number of established flows that use UDP or direct server return. They have their own limit, because
-	 * their client addresses may be forged.
-	 */
+	/* The number of established UDP and DSR flows. These are easy to spoof, so they have a separate limit. */
 	__s64 datagrams;
 	__u64 expired;	 /* flows that were freed since the map was created */
 	__u64 slices;	 /* how often the timer has fired */
@@ -274,11 +248,8 @@ struct expiry {
 	__u32 half_open; /* the number of half-open flows that the last complete scan found */
 	__u32 counting; /* the number of half-open flows that the current scan has found so far */
 	__u32 cursor;	 /* the next bucket to scan */
-	__u32 jiffies;	 /* when the timer last ran; user space uses it as a clock, because it cannot read jiffies */
-	/*
-	 * The number of flow table buckets that the timer must still scan to schedule keepalive probes. User space
-	 * starts such a scan with the command ORDER_PROBE_ALL.
-	 */
+	__u32 jiffies;	 /* the timer copies jiffies here for user space to read */
+	/* The number of buckets left in the current keepalive scan (ORDER_PROBE_ALL). */
 	__s64 unmarked;
 };
 WEIR_ASSERT_SIZE(struct expiry, 80);

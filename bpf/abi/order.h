@@ -47,13 +47,10 @@ enum order_work {
 enum order_result {
 	ORDER_ABSENT = 0,  /* the flow was not found, or it belongs to a different node than expected */
 	ORDER_DONE = 1,
-	/*
-	 * The node already owns a flow for this connection, and keeps that flow. If the command was ORDER_CLAIM, the
-	 * redundant replica has been removed.
-	 */
+	/* This node already has its own flow for the connection, and keeps it. */
 	ORDER_KEPT = 2,
-	ORDER_REFUSED = 3, /* the table has no room for the flow; a refused ORDER_CLAIM keeps the replica */
-	ORDER_UNKNOWN = 4, /* this node does not know the flow's target; ORDER_PUT still stores the replica */
+	ORDER_REFUSED = 3, /* the flow table is full */
+	ORDER_UNKNOWN = 4, /* the target is unknown, but ORDER_PUT stores the replica anyway */
 	ORDER_OUTDATED = 5, /* the replica was rejected, because the table has a newer one from another peer */
 };
 
@@ -73,7 +70,7 @@ struct flow_order {
 	__u8 proxy[3];
 	__u8 work;     /* the operation to perform (enum order_work) */
 	__u8 result;   /* enum order_result, written by the program */
-	__u8 heir;     /* the new owner, if the command reassigns a replica to another peer (ORDER_TURN) */
+	__u8 heir;     /* the peer that takes over the flow (ORDER_TURN only) */
 	/* The next four fields are copies of the fields with the same names in struct flow. */
 	__u8 scales;
 	__be16 source_port;
@@ -91,7 +88,7 @@ struct flow_order {
 	__u32 index;   /* the target's index */
 	union {
 		__u32 acknowledgment;  /* the value of flow.acknowledgment */
-		__u32 sequence_offset; /* a copy of flow.sequence_offset; not limited to ORDER_ADOPT */
+		__u32 sequence_offset; /* flow.sequence_offset, for both upgrades and replication */
 	};
 	/* For a half-open flow, the sequence number of the client's first byte. See mode/proxy_protocol.h. */
 	__u32 first_sequence;

@@ -20,10 +20,7 @@ struct load {
 	__s32 active;	  /* the number of open connections, see is_open() in flow/state.h */
 	__u32 limit;	  /* the target's :max-connections, written by user space; 0: no limit */
 	__u32 second;	  /* the time of the last SYN, in seconds */
-	/*
-	 * The number of incomplete handshakes. pending[0] counts those that began in the same second as the last SYN,
-	 * and pending[1] those from the second before.
-	 */
+	/* The number of handshakes in progress, in two one-second buckets. The newer bucket comes first. */
 	__s32 pending[2];
 	/* The state of the source port rotation, see mode/port_rotation.h. All zeros: no port has been chosen yet. */
 	__u32 port_secret;
@@ -73,10 +70,7 @@ struct persistence {
 };
 WEIR_ASSERT_SIZE(struct persistence, 32);
 
-/*
- * Caches the target that was chosen for a new client's first connection. The client gets a persistence entry only when
- * a handshake completes. Until then, this cache sends the client's simultaneous connections to the same target.
- */
+/* Remembers a new client's target, so that its parallel connections all go to the same one. */
 struct first_choice {
 	__u32 client; /* a hash of the client's struct persistence_key */
 	__u16 target;

@@ -8,25 +8,18 @@
 /* clang-format off */
 
 /*
- * Why a packet was not forwarded normally. The map "verdicts" has a counter for each reason.
+ * When a packet needs special handling, Weir counts it under one of these reasons. The C and Java enums are
+ * generated from this table.
  *
- * This table is the only definition of the reasons. "enum reason" and is_drop() are built from it by macro expansion.
- * The script src/launcher/generate.sh generates the Java enum and the dashboard's table from it. Each row is one line:
+ * The columns are:
+ * 1. The name.
+ * 2. The number, which must never change.
+ * 3. What happens to the packet. PASSED means that the kernel gets it, and TAKEN that SNI routing consumes it.
+ *    DROPPED_ELSEWHERE means that it is dropped without a call to refuse().
+ * 4. The severity on the dashboard: HARMLESS, WARN or BAD.
+ * 5. The explanation for operators.
  *
- *     X(name, number, verdict, the dashboard's severity while the counter is rising, the explanation for operators)
- *
- * The severity is HARMLESS, WARN or BAD. The verdict is one of these:
- *
- * - PASSED: the kernel gets the packet unchanged.
- * - PASSED_REWRITTEN: the kernel gets it translated, and does what a router does (ARP, ICMP, options, fragmentation).
- * - FORWARDED: it is sent as usual, and the reason is only counted.
- * - DROPPED: it is discarded. With certain reasons, such as TOO_BIG, the sender gets an RST or an ICMP error.
- * - DROPPED_ELSEWHERE: like DROPPED, but the packet does not go through refuse(); a NIC may drop it, for example.
- *   is_drop() returns false for these reasons. Operators see the verdict DROPPED.
- * - TAKEN: SNI routing has consumed it. SNI routing answers the client itself until it has a target, see sni/bind.h.
- *
- * To add a reason, append a row here and another in docs/reasons.md. AbiCheckTest prints the new ABI hash. Never
- * renumber a reason.
+ * To add a reason, append one line here and one in docs/reasons.md. Then run AbiCheckTest for the new ABI hash.
  */
 #define REASONS(X) \
 	/* The packet was forwarded normally. This reason is never counted. */ \
@@ -77,9 +70,9 @@
 	X(PICKED_UP, 22, FORWARDED, HARMLESS, "Connections that began elsewhere were adopted: normal after a failover or a longer stop.") \
 	/* The flow table is full. The packet is forwarded, but its flow may be evicted later. */ \
 	X(TABLE_FULL, 23, FORWARDED, WARN, "The flow table is full, so the records of new connections can be evicted: raise :max-connections, or shorten the timeouts. UDP may use half of the table.") \
-	/* The packet's new flow evicted a half-open flow that had not timed out. */ \
+	/* A half-open flow was evicted to make room for a new flow. */ \
 	X(HALF_OPEN_EVICTED, 24, FORWARDED, WARN, "A SYN flood, or more concurrent handshakes than the flow table can hold.") \
-	/* A target's reply arrived on an unexpected interface. It may be forged, so it cannot change flow->state. */ \
+	/* A reply arrived on the wrong interface, so it may be forged. */ \
 	X(REPLY_UNPROVEN, 25, FORWARDED, WARN, "Replies arrive on another interface than the route to the target uses: make the routing symmetric.") \
 	/* All targets of the group have weight zero, or the flow's target was removed. */ \
 	X(NO_TARGET, 26, DROPPED, BAD, "All weights of the group are zero, or the target was removed: see the reasons in the table of targets.") \
@@ -95,7 +88,7 @@
 	 * is too big, has IP options or has two VLAN tags. \
 	 */ \
 	X(LINK_UNREACHABLE, 29, DROPPED, BAD, "A link-local target’s interface is gone, or does not accept these packets.") \
-	/* The kernel refused to modify the packet, so the packet may be only partly translated. */ \
+ \
 	X(REWRITE_FAILED, 30, DROPPED, BAD, "The kernel refused to modify a packet: report this as a bug.") \
 	/* The client opens connections faster than :per-source allows. */ \
 	X(SOURCE_LIMITED, 31, DROPPED, WARN, "A client exceeds the per-source limit of :rate-limits.") \
@@ -143,7 +136,7 @@
 	X(TARGET_SILENT, 49, DROPPED, BAD, "Hellos were read, but no target answered in time: see the health of the routes’ targets.") \
 	/* This host answered a SYN itself, because the listener has SNI routes. */ \
 	X(SYN_ANSWERED, 50, TAKEN, HARMLESS, "New connections to a proxy with SNI routes. Far more of these than hellos indicate a SYN flood.") \
-	/* SNI routing consumed a non-SYN packet while the connection was waiting for a target. */ \
+	/* The packet's connection is still waiting for SNI routing. */ \
 	X(HELLO_TAKEN, 51, TAKEN, HARMLESS, "Packets of connections that are waiting for their target. A few per connection are normal.") \
 	/* The ClientHello could not be read, and the listener has :when-no-name :reject; the client gets an RST. */ \
 	X(HELLO_REJECTED, 52, DROPPED_ELSEWHERE, HARMLESS, "Clients sent no readable hello in time, and were reset because of :when-no-name :reject.") \

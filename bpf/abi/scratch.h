@@ -36,7 +36,7 @@ WEIR_ASSERT_SIZE(struct packet, 64);
 struct flow_home {
 	__u32 bucket;
 	__u16 tag;
-	__u16 way; /* the position within the bucket that is tried first */
+	__u16 way; /* where in the bucket to look first */
 };
 WEIR_ASSERT_SIZE(struct flow_home, 8);
 
@@ -46,7 +46,7 @@ WEIR_ASSERT_SIZE(struct flow_home, 8);
  */
 struct flow_entry {
 	struct flow flow;
-	/* The flow's addresses, 16 bytes each. Always set here, whereas the flow table omits this struct for IPv4. */
+	/* The flow's addresses, in 16-byte form even for IPv4. */
 	struct flow_addresses addresses;
 	struct flow_home home;
 	__s32 id;	 /* a cached position in the flow table, which lookups try first */
@@ -105,11 +105,11 @@ WEIR_ASSERT_SIZE(struct quote, 48);
 /* The result of target selection for a new flow: a target group's Maglev table, and a slot in that table. */
 struct choice {
 	struct group slice;
-	__u32 slot; /* the slot's index in the Maglev table, which starts at slice.offset */
+	__u32 slot; /* an index in the group's Maglev table */
 	__u32 group;
 	__u16 is_by_client; /* true if the Maglev slot was chosen by hashing only the client's address */
 	__u16 has_turn;	    /* true if the round robin counter chose the slot, see select/pool.h */
-	/* The client's hash for the session persistence cache (the map first_choices); 0 if unused. */
+	/* A hash of the client, for session persistence; 0 if unused. */
 	__u32 client;
 };
 WEIR_ASSERT_SIZE(struct choice, 24);
@@ -123,10 +123,7 @@ struct scratch {
 	/* The id of the packet's flow. It is NO_FLOW until the flow has completed its handshake. */
 	__s32 id;
 	union {
-		/*
-		 * The reason to report if the packet is refused (enum reason). STEP_RESELECT first looks for another
-		 * target, and uses this reason only if there is none.
-		 */
+		/* If Weir ends up refusing the packet, this field says why (enum reason). */
 		__u16 reason;
 		/* Why the packet cannot be redirected straight to its next hop (enum reason). Valid in STEP_SEND. */
 		__u16 obstacle;
@@ -135,7 +132,7 @@ struct scratch {
 	__u8 may_be_reply;	  /* judging by its source port, the packet may come from a target */
 	struct service service;	  /* a copy of the listener for which a new flow is being opened */
 	struct choice choice;
-	/* A spare buffer for a second flow lookup, for example to read a replica without overwriting "entry". */
+	/* Used to look up another flow without overwriting the packet's own flow. */
 	struct flow_entry shadow;
 	struct quote quote;
 	struct port_choice ports;

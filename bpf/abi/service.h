@@ -7,10 +7,7 @@
 
 /* clang-format off */
 
-/*
- * The key of a listener, which has either a VIP or an interface. The port comes last, so that an LPM trie can store a
- * port range as a set of prefixes.
- */
+/* The key for looking up a listener. Keep the port last: port ranges use a longest prefix match on this struct. */
 struct service_key {
 	__be32 address[4];
 	__u32 interface; /* the interface that the listener is bound to; 0 if it is bound to a VIP instead */
@@ -73,13 +70,13 @@ struct service {
 	__u32 access_list[2];	/* a hash that identifies the :allow or :deny list; valid if SERVICE_ACCESS is set */
 	struct proxy_options options;
 	__u32 hello_timeout_ms; /* with SERVICE_SNI: how long to wait for the ClientHello; 0: use the default */
-	__u16 source_counts[2]; /* the number of IPv4 and IPv6 entries in "sources"; 0: Weir picks an address */
+	__u16 source_counts[2]; /* how many source addresses are configured: [0] IPv4, [1] IPv6 */
 	__u32 gue_port;		/* with SERVICE_TUNNEL: the UDP port for GUE; 0: use IP in IP */
 	/* the :source-addresses (IPv4 half, then IPv6 half), as indices in the map "sources" */
 	__u8 sources[2 * FAMILY_SOURCES];
 	/*
-	 * The listener's first IPv4 VIP and first IPv6 VIP, as indices in the map "sources"; 0: none. Weir can use them
-	 * as NAT source addresses when it translates between IPv4 and IPv6.
+	 * VIPs that can serve as NAT source addresses: [0] for IPv4, [1] for IPv6. The values are indices in the map
+	 * "sources", or 0 for none.
 	 */
 	__u8 vips[2];
 	__u8 pad[2];
@@ -103,10 +100,7 @@ struct route {
 };
 WEIR_ASSERT_SIZE(struct route, 8);
 
-/*
- * The location of a Maglev table within the array map "slots". Each target group g has two of these structs in the map
- * "groups": index 2 * g for IPv4, and index 2 * g + 1 for IPv6.
- */
+/* Where a Maglev table lies in the "slots" map. Stored in "groups" at index 2 * group, plus 1 for IPv6. */
 struct group {
 	__u32 offset;
 	__u32 size; /* 0: the group has no target in this address family */
@@ -117,7 +111,7 @@ WEIR_ASSERT_SIZE(struct group, 8);
 
 /* The per-CPU buffer in which an RST or an ICMP error is built, see output/reject.h. */
 struct answer {
-	__u64 full_at; /* a token bucket that limits the rate of ICMP errors; see select/limit.h for the format */
+	__u64 full_at; /* when the token bucket for ICMP errors will be full again; see select/limit.h */
 	/*
 	 * The IP packet of the RST or ICMP error. It never exceeds 1,280 bytes, but the BPF verifier cannot prove that.
 	 * So the array has room for the largest length that the verifier considers possible.
@@ -127,11 +121,10 @@ struct answer {
 WEIR_ASSERT_SIZE(struct answer, 2176);
 
 /*
- * The four flags that the port filter stores for each port. The filter is a bitmap that lets Weir skip unrelated
- * packets cheaply: a packet matters only if it goes to a listener's port or comes from a target's port.
+ * To skip unrelated packets quickly, Weir keeps a bitmap of the ports that it uses. Each port has these four bits, so a
+ * 64-bit word holds 16 ports, low bits first.
  *
- * Each 64-bit word of the bitmap holds the flags of 16 consecutive ports, starting at the low bits. Targets that have
- * no configured port are recorded under port 0.
+ * A target with no configured port is listed under port 0.
  */
 enum port_bit {
 	PORT_LISTENER_TCP = 1,

@@ -35,10 +35,7 @@ WEIR_ASSERT_SIZE(struct port_slot, 8);
 struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* incremented whenever a slot of this set is reserved */
-	/*
-	 * A timestamp and the hashed address of a client that passed a SYN challenge (flow/syn_challenge.h). This field
-	 * is unrelated to the port slots, and only uses the struct's spare bytes.
-	 */
+	/* Remembers a client that passed a SYN challenge. Stored here only because these bytes were free. */
 	__u32 proof;
 };
 WEIR_ASSERT_SIZE(struct port_set, 128);
@@ -74,8 +71,8 @@ struct port_choice {
 	__u32 half_open;	  /* how many of the ports tried belong to half-open flows */
 	__u32 sequence;		  /* the sequence number of the new flow's SYN */
 	/*
-	 * The targets whose NAT source ports are exhausted by a SYN flood, as seen by this CPU. Each entry encodes a
-	 * target and a time; see flood_mark(). This is the only field of the struct that is kept between packets.
+	 * Each CPU remembers here which targets are under a SYN flood, so this field must survive between packets. See
+	 * flood_mark() for the format.
 	 */
 	__u32 flooded[FLOODED_TARGETS];
 };

@@ -93,12 +93,9 @@ struct target_counters {
 	__u32 proxies[PROXY_SLOTS];
 	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* element i counts the traffic of proxies[i] */
 	__u64 connections;	  /* the total number of flows that were ever established */
-	/* The current number of established flows. Unlike load.active, this count includes flows that are closing. */
+	/* Flows that are currently established or closing. */
 	__s64 active;
-	/*
-	 * The current number of half-open flows. This includes flows that completed their handshake when the table had
-	 * no room for more established flows (FLOW_GUEST).
-	 */
+	/* The number of half-open flows. If the table is full, a flow stays in this count even after its handshake. */
 	__s64 half_open;
 	__u64 syns;		  /* new TCP connections sent to the target, not counting retransmissions */
 	__u64 handshakes;	  /* completed handshakes */
@@ -131,10 +128,7 @@ struct connection_counts {
 	__s64 active; /* established and closing flows */
 	__s64 open;   /* connections that have been neither closed nor reset; see is_open() in flow/state.h */
 	__s64 ports;  /* the number of source ports that established flows hold; new flows cannot use them */
-	/*
-	 * Fallback counters for a target that more than two proxies share. The faster counters in struct
-	 * target_counters have room for only two proxies, so any further proxy counts here.
-	 */
+	/* Overflow counters, used when struct target_counters has no room for this proxy. */
 	struct flow_totals traffic;
 	struct handshake_counts handshakes;
 };

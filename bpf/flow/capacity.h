@@ -10,20 +10,15 @@ static __always_inline bool is_full(const struct expiry *expiry, const struct se
 	return expiry && expiry->flows >= settings->max_flows;
 }
 
-/* Whether a confirmed flow's client address may be forged. Weir cannot verify the address of a UDP or DSR client. */
+/* Whether the client's address could be spoofed. With UDP or DSR, Weir sees no full handshake. */
 static __always_inline bool is_forgeable(const struct flow *flow)
 {
 	return flow->protocol == IPPROTO_UDP || flow->mode & MODE_DSR;
 }
 
 /*
- * Whether the table is too full for another "forgeable" flow, meaning UDP or direct server return (DSR). Weir
- * cannot verify the client address of such flows, so an attacker could create enough of them to crowd out all
- * other connections. Two limits prevent that:
- * - The last quarter of the table (above the high watermark) is reserved for other connections.
- * - Forgeable flows may occupy at most half of the table.
- *
- * The limits are off if all proxies use DSR, because there are then no other connections to protect.
+ * Whether UDP and direct server return (DSR) flows have reached their limit. They are easy to forge, so a flood could
+ * crowd out other connections.
  */
 static __always_inline bool is_full_for_forgeable(const struct expiry *expiry, const struct settings *settings)
 {

@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Confirms a flow, that is, marks its record as established. Before that, the flow is either half open or a replica
- * (shadow) of a peer's flow. The record keeps its position in the table.
- *
- * A packet must never match two confirmed flows. So this file also checks whether the client's packets or the target's
- * replies would match another flow.
+ * A flow is "confirmed" when its handshake completes, or when this node takes it over from a peer. This file confirms
+ * flows, and makes sure that no packet can match two of them.
  */
 #ifndef WEIR_FLOW_CONFIRM_H
 #define WEIR_FLOW_CONFIRM_H
@@ -13,15 +10,12 @@
 #include "flow/persistence.h"
 #include "flow/record.h"
 
-/*
- * The result of trying to mark a flow as established. The values are ordered by severity: if there are several
- * conflicts, the highest value wins.
- */
+/* The result of trying to mark a flow as established. Keep the values in order of increasing severity. */
 enum confirm_result {
 	CONFIRM_DONE,
 	CONFIRM_AFTER_CLEANUP, /* the flow can be confirmed once an obsolete record has been removed */
 	CONFIRM_ALREADY,       /* another CPU has already confirmed the flow */
-	CONFIRM_REPLY_TAKEN, /* the client already has a flow from this port to this target, via another VIP */
+	CONFIRM_REPLY_TAKEN, /* another flow has the same client and target endpoints */
 	CONFIRM_TABLE_FULL,
 };
 
@@ -53,24 +47,14 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 
 struct conflicts {
 	enum confirm_result result;
-	/*
-	 * The number of flows from this client address and port that cannot be evicted. Used to enforce the limit
-	 * UDP_FLOWS_OF_PORT. The count may include flows of other clients that have the same hash.
-	 */
+	/* How many flows from this client port cannot be evicted. Hash collisions can inflate the count. */
 	__u32 unevictable;
-	/*
-	 * These two fields identify the old flow record that the caller must remove if the result is
-	 * CONFIRM_AFTER_CLEANUP. "obsolete" is the record's id, and "obsolete_word" is a copy of its first 8 bytes. The
-	 * copy lets the caller check that the record has not been reused for another client.
-	 */
+	/* The first 8 bytes and the id of the record to remove, if the result is CONFIRM_AFTER_CLEANUP. */
 	__u64 obsolete_word;
 	__u64 obsolete;
 };
 
-/*
- * Checks whether the record bucket->flows[way] prevents "entry" from becoming established. Returns CONFIRM_DONE if
- * there is no conflict. "word" holds the record's first 8 bytes.
- */
+/* Checks a new flow ("entry") against one existing record. Returns CONFIRM_DONE if they do not conflict. */
 static __always_inline enum confirm_result conflict_with(const struct flow_bucket *bucket, __u64 way, __u64 word,
 							 const struct flow_entry *entry)
 {
@@ -128,11 +112,8 @@ __noinline bool check_bucket_conflicts(struct flow_entry *entry, __u32 index, st
 }
 
 /*
- * The maximum number of confirmed UDP or DSR flows that may have the same client address and port.
- *
- * Such flows are easy to forge, and they all hash to the same few buckets of the flow table. If a listener has a port
- * range, an attacker could create one flow per destination port. Without this limit, a few hundred flows would fill the
- * buckets, and lock out other clients that hash there.
+ * The maximum number of established UDP or DSR flows per client address and port. These flows all have the same hash,
+ * so without a limit an attacker could fill their buckets.
  */
 #define UDP_FLOWS_OF_PORT 16
 
@@ -151,10 +132,7 @@ __noinline int check_conflicts(struct flow_entry *entry, struct conflicts *confl
 	return 0;
 }
 
-/*
- * Removes the obsolete records that conflict with the entry's flow. Returns CONFIRM_DONE, or the conflict that prevents
- * the flow from being confirmed.
- */
+/* Removes obsolete records that conflict with this flow. Returns CONFIRM_DONE if no conflict remains. */
 static __always_inline enum confirm_result resolve_conflicts(struct flow_entry *entry)
 {
 	struct conflicts conflicts = {};
@@ -178,25 +156,19 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 	const struct expiry *expiry = expiry_find();
 
 	/*
-	 * UDP and DSR flows have an extra limit, because their client addresses can be forged. Replicas (FLOW_SHADOWED)
-	 * are exempt from the extra limit, because a peer has already accepted them.
+	 * UDP and DSR flows are easy to forge, so they have an extra limit. It does not apply to flows replicated from
+	 * a peer.
 	 */
 	if (is_full(expiry, settings) || (is_forgeable(&entry->flow) && entry->flow.state != FLOW_SHADOWED &&
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
-	/*
-	 * Skip the search for conflicts if this half-open flow is the only flow from its client address and port.
-	 * entry_scan_tags() signals that case by setting entry->states to HALF_OPEN.
-	 */
+	/* The lookup found no other flow from this client address and port, so there can be no conflict. */
 	if (entry->states == HALF_OPEN)
 		return CONFIRM_DONE;
 	return resolve_conflicts(entry);
 }
 
-/*
- * Sets the fields of a flow that is about to be confirmed (established), except for its state and flags. Until now, the
- * flow was half open or a replica of a peer's flow.
- */
+/* Resets a flow's timestamps and counters just before the flow is marked as established. */
 static __always_inline void flow_reset_for_confirm(struct flow *flow, __u32 now)
 {
 	flow->seen = now;
@@ -204,12 +176,9 @@ static __always_inline void flow_reset_for_confirm(struct flow *flow, __u32 now)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
 	/*
-	 * A flow that is taken over from a peer may have closed unnoticed, so schedule keepalive probes for it.
+	 * A flow taken over from a peer may have closed already, so probe it.
 	 *
-	 * A new TCP flow counts as created now, at the end of its handshake.
-	 *
-	 * A new UDP flow keeps its original creation time. Session persistence uses the target of a client's newest
-	 * flow, so this flow must not look newer than flows that began after it.
+	 * Do not update "created" for UDP: session persistence needs to know which flow began last.
 	 */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);
@@ -219,10 +188,7 @@ static __always_inline void flow_reset_for_confirm(struct flow *flow, __u32 now)
 	flow->recent_totals = 0;
 }
 
-/*
- * Counts and reports a newly established flow. The argument "word" holds the current state and flags; those in *flow
- * may be outdated.
- */
+/* Counts and reports a newly established flow. "word" holds its current state and flags. */
 static __always_inline void account_confirmed(const struct flow *flow, __u32 id, __u64 word, bool was_shadow,
 					      __u32 handshake_us, const struct settings *settings)
 {
@@ -237,10 +203,7 @@ static __always_inline void account_confirmed(const struct flow *flow, __u32 id,
 		report_close_flags(id);
 }
 
-/*
- * Marks the entry's flow as established in the flow table, and sets entry->id to the record's id. The parameter "word"
- * replaces the record's first 8 bytes, which include the state and flags.
- */
+/* Marks a flow as established, and sets entry->id. "word" holds the new state and flags. */
 static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry, __u64 word,
 							const struct settings *settings)
 {
@@ -262,13 +225,8 @@ static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry
 }
 
 /*
- * Marks a flow as established when one of its packets arrives, and updates the statistics. The flow may be
- * half open, or a replica of a peer's flow. There are two failure results:
- *
- * - CONFIRM_TABLE_FULL: the limit of established flows is reached. A replica is left unchanged. A half-open
- *   flow becomes a FLOW_GUEST, which Weir still forwards but may evict.
- * - CONFIRM_REPLY_TAKEN: another flow has the same reply addresses and ports. This flow keeps its state, and
- *   a later packet tries again.
+ * Marks a flow as established when one of its packets arrives. If there are too many established flows, the flow is
+ * still forwarded but is not marked.
  */
 __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64 word)
 {

@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/*
- * Counts connections and traffic for each target, and for each pair of proxy and target.
- *
- * Each target has inline counters for two proxies. For any further proxy, counting a packet takes a hash map lookup,
- * about 20 ns.
- */
+/* Counts connections and traffic per target and per proxy. */
 #ifndef WEIR_FLOW_COUNTS_H
 #define WEIR_FLOW_COUNTS_H
 
@@ -31,8 +26,8 @@ static __always_inline struct connection_counts *connection_counts_of(__u32 prox
 }
 
 /*
- * Updates the connection counts of a flow's target, per proxy and in total. Even these per-CPU counters need atomic
- * additions, because a packet can interrupt a BPF program that user space has started.
+ * Updates the connection counts of a flow's target. The additions must be atomic, because a softirq can interrupt this
+ * code and update the same counts.
  */
 static __always_inline void count_connections_inline(const struct flow *flow, __u64 opened, __s64 active, __s64 open,
 						     __s64 ports)
@@ -82,8 +77,8 @@ static __always_inline bool claim_slot(struct target_counters *counters, int slo
 }
 
 /*
- * The slow path of count_traffic(), used if the proxy has no slot in struct target_counters yet. Claims a free slot and
- * counts the packet there. Without a free slot, uses the hash map "connections".
+ * Each target has a few slots for counting traffic per proxy. This function gives the proxy a slot and counts the
+ * packet. If all slots are in use, it uses a hash map.
  */
 __noinline int count_traffic_without_slot(__u32 proxy, __u32 target, enum direction direction, __u32 bytes)
 {
@@ -104,11 +99,8 @@ __noinline int count_traffic_without_slot(__u32 proxy, __u32 target, enum direct
 }
 
 /*
- * Counts a packet for its target and its proxy.
- *
- * Most targets serve only one or two proxies. So the counters of a target's first two proxies are stored directly in
- * struct target_counters, which saves a hash map lookup. These two slots are not freed until the struct is reused for
- * another target.
+ * Adds a packet to the target's totals and to its per-proxy counters. The first two proxies that use a target get
+ * permanent array slots. Any others need a slower map lookup.
  */
 static __always_inline void count_traffic(struct target_counters *counters, __u32 proxy, __u32 target,
 					  enum direction direction, __u32 bytes)
@@ -147,10 +139,8 @@ __noinline int count_handshake_without_slot(__u32 proxy, __u32 target, enum hand
 }
 
 /*
- * Counts a handshake event for the target, both in total and per proxy.
- *
- * Circuit breakers need the count per proxy, because a target can fail for one proxy and work for another. For example,
- * if the target has no configured port, two proxies may reach different services on it.
+ * Adds a handshake event to the target's totals and to its per-proxy counters. Circuit breakers read the per-proxy
+ * counters.
  */
 static __always_inline void count_handshake(struct target_counters *counters, __u32 proxy, __u32 target,
 					    enum handshake_event event)

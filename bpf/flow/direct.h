@@ -143,10 +143,7 @@ static __always_inline bool matches_direct_connection(hook_context *context, str
 	return !(packet->tcp_flags & TCP_SYN) || bpf_ntohl(tcp->ack_seq) == known->syn_acknowledgment;
 }
 
-/*
- * Whether a target's TCP packet belongs to a connection that bypasses the VIP, even though its addresses and ports
- * match a load-balanced flow.
- */
+/* Whether the target is replying to a client that connected to it directly, without the VIP. */
 __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 {
 	const struct tcphdr *tcp = packet ? tcp_header(context, packet) : NULL;
@@ -154,8 +151,8 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 	if (!tcp)
 		return false;
 	/*
-	 * The load-balanced flow is still waiting for its SYN-ACK. So data without a SYN must belong to another
-	 * connection. Assume that it is a direct connection, which bypasses the VIP.
+	 * The target cannot send data before its SYN-ACK. So this data must belong to another connection, which
+	 * bypasses the VIP.
 	 */
 	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
 		return true;

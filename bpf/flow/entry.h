@@ -8,10 +8,7 @@
 
 #include "flow/table.h"
 
-/*
- * Hashes the client's address and port to find the bucket in which a lookup of "entry" starts. Also clears the cached
- * results of earlier searches (entry->id and entry->states), so that the next lookup searches the bucket.
- */
+/* Prepares "entry" for a new lookup: computes its hash bucket, and clears the previous result. */
 static __always_inline void entry_locate(struct flow_entry *entry, const struct settings *settings)
 {
 	const struct flow_home home = flow_home(settings, 0, entry->flow.family, entry->addresses.client,
@@ -25,19 +22,15 @@ static __always_inline void entry_locate(struct flow_entry *entry, const struct 
 	entry->states = ANY_STATE;
 }
 
-/*
- * Hashes a target's address and port. flow_home() takes the result as a salt, so that flows to different targets spread
- * over different buckets. "address" must be folded to 32 bits by address_word().
- */
+/* Hashes a target's address and port, for use as a salt. "address" must come from address_word(). */
 static __always_inline __u64 target_salt(const struct settings *settings, __be32 address, __be16 port)
 {
 	return hash_mix(settings->table_key, (__u64)address << 16 | port);
 }
 
 /*
- * Like entry_locate(), but also hashes the target. It is used with per-datagram load balancing (FLOW_PER_DATAGRAM),
- * where one client port has a separate flow for each target. Without the target in the hash, all those flows would land
- * in one bucket and could overfill it.
+ * Computes a flow's bucket from both client and target. This spreads out the flows of a client whose datagrams go to
+ * many targets.
  */
 __noinline int entry_locate_by_target(struct flow_entry *entry)
 {
@@ -114,10 +107,7 @@ static __always_inline void entry_assign(struct flow_entry *entry, __u32 index, 
 	entry->flow.target = index;
 }
 
-/*
- * Copies the flow record at index "way" of a bucket into "entry". For an IPv4 flow, the client's address in
- * entry->addresses is not written, so the caller must already have set it.
- */
+/* Copies bucket->flows[way] into "entry". For IPv4, the caller must set entry->addresses.client. */
 static __always_inline void entry_load(struct flow_entry *entry, const struct flow_bucket *bucket, __u64 way)
 {
 	entry->flow = bucket->flows[way];

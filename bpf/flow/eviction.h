@@ -15,15 +15,9 @@
 
 #include "flow/table.h"
 
-/*
- * The highest value of a bucket's LRU clock. When a half-open flow is used, the clock advances, and the flow's slot is
- * stamped with it. A free slot has the stamp 0. The slot with the lowest stamp is reused first.
- */
+/* The highest LRU timestamp. Each bucket has its own clock, which ticks whenever one of its half-open flows is used. */
 #define LRU_MAX 0x7ffe
-/*
- * A "guest" is a working connection that exceeded the limit on established flows. Like a half-open flow, it can be
- * evicted. Adding this value to its LRU stamp makes it look more recently used, so that guests are evicted last.
- */
+/* Connections over the flow limit are called guests. This bit makes the LRU evict half-open flows before guests. */
 #define LRU_GUEST 0x8000
 #define LRU_NEVER 0xffff
 
@@ -69,10 +63,8 @@ static __always_inline void lru_rescale(struct flow_bucket *bucket)
 }
 
 /*
- * Returns the position of the bucket's least recently used record, or -1 if nothing can be evicted.
- *
- * Set needs_pair for an IPv6 flow, which needs two adjacent positions. The result is then the first position of the
- * least recently used pair.
+ * Chooses a slot to evict, in LRU order. Returns its index, or -1 if there is none. Set needs_pair for an IPv6 flow,
+ * which occupies two slots.
  */
 static __always_inline int lru_victim(const struct flow_bucket *bucket, bool needs_pair)
 {
@@ -105,11 +97,7 @@ static __always_inline __u64 preferred_way(const struct flow_bucket *bucket, con
 	return is_free(bucket, way, family) ? way : second_way(way, family);
 }
 
-/*
- * Chooses the position in the bucket for a new record. First tries the hashed position and its neighbour, because
- * lookups start there. Then tries any free position, and finally a record that can be evicted. Returns -1 if all of
- * these fail.
- */
+/* Returns the bucket position for a new record, or -1 if no position is free or evictable. */
 static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, const struct flow_entry *entry)
 {
 	const __u8 family = record_family(&entry->flow);
@@ -119,8 +107,8 @@ static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, c
 }
 
 /*
- * The position that was chosen for a new flow record. "inserts" is the bucket's insert counter at that time. If the
- * counter has changed since, the position may be taken and must not be used.
+ * Where to store a new flow. "inserts" is a copy of the bucket's insertion count, used to detect a race with another
+ * CPU.
  */
 struct vacancy {
 	__u32 id;
@@ -136,10 +124,7 @@ __noinline bool bucket_find_vacancy(struct flow_entry *entry, __u32 index, struc
 
 	if (!entry || !bucket || !vacancy)
 		return false;
-	/*
-	 * Read the insertion counter before choosing a position. If another CPU then inserts a flow, the position may
-	 * be taken. record_put() detects this race by checking whether the counter has changed.
-	 */
+	/* Read the counter first, so that record_put() can detect a concurrent insertion. */
 	inserts = READ_ONCE(bucket->inserts);
 	way = bucket_choose_way(load_after(inserts, bucket), entry);
 	if (way < 0) {
@@ -158,10 +143,7 @@ static __always_inline void way_clear(struct flow_bucket *bucket, __u64 way)
 	bucket->lru_stamp[way] = 0;
 }
 
-/*
- * Frees the record at position "way", including the second cache line of an IPv6 flow. The caller must hold the
- * bucket's lock.
- */
+/* Removes a flow from a bucket, which must be locked. An IPv6 flow occupies two slots. */
 static __always_inline void bucket_free(struct flow_bucket *bucket, __u64 way)
 {
 	__u64 pair = pair_of(way);
@@ -175,14 +157,9 @@ static __always_inline void bucket_free(struct flow_bucket *bucket, __u64 way)
 }
 
 /*
- * Stores a record at a free position. The caller must hold the bucket's lock.
+ * Stores a flow in a free slot. The caller must hold the bucket's lock.
  *
- * Other CPUs read the bucket without the lock, so the order of the writes matters:
- *
- * 1. Write all of the record except its first 8 bytes.
- * 2. Write the first 8 bytes, which mark the position as used. Readers thus never see a partial record.
- * 3. Increment bucket->inserts. This warns any CPU that saw the position as free before step 2, and is now
- *    waiting for the lock to store its own record there.
+ * Readers take no lock, so keep the order of the writes: the flow's body, then its first 8 bytes, then bucket->inserts.
  */
 static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry)
 {

@@ -101,10 +101,8 @@ static __always_inline void count_failure(struct failure_key key)
 }
 
 /*
- * Counts a failed connection and reports it to user space. Repeated calls for the same connection are ignored.
- *
- * A client may reuse its port, so "attempt" is needed to identify the connection. Pass a value that is the same for all
- * packets of one connection, but differs for the next connection.
+ * Counts and reports a failure, once per connection. "attempt" is an id that distinguishes connections from the same
+ * client port.
  */
 __noinline int report_failure(struct flow_entry *entry, __u32 proxy, enum failure_kind kind, enum reason reason,
 			      __u32 attempt)

@@ -22,12 +22,7 @@ static __always_inline void entry_note_syn_ack(struct flow_entry *entry)
 	entry_apply(entry, ON_SYN_ACK, 0);
 }
 
-/*
- * Whether a client's packet acknowledges the target's SYN-ACK. This shows that the client's address is not forged.
- *
- * With TCP Fast Open, the client may also acknowledge data from the target. So accept an ACK number up to 64 KiB above
- * the expected one. That is still only 2^16 of the 2^32 possible numbers, so an attacker is unlikely to guess one.
- */
+/* Whether a client's packet acknowledges the target's SYN-ACK. Allows 64 KiB of slack for TCP Fast Open data. */
 static __always_inline bool acknowledges_syn_ack(hook_context *context, const struct packet *packet,
 						 const struct flow *flow)
 {
@@ -47,8 +42,8 @@ static __always_inline void note_client_fin(hook_context *context, const struct 
 }
 
 /*
- * Whether a target's packet acknowledges the client's FIN. Only the low three bytes of the ACK number are compared.
- * Weir's first release stored only those bytes, and its flows may still be in the table after an upgrade.
+ * Whether a target's packet acknowledges the client's FIN. Compares only the low 24 bits, for compatibility with flows
+ * created by Weir's first release.
  */
 static __always_inline bool acknowledges_client_fin(hook_context *context, const struct packet *packet,
 						    const struct flow *flow)

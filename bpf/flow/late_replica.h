@@ -21,15 +21,9 @@
 #include "flow/table.h"
 #include "packet/hash.h"
 
-#define MARKS_PER_CONNECTION 4 /* the number of hash table slots that first_packet_mark() searches */
+#define MARKS_PER_CONNECTION 4 /* slots to search per lookup */
 
-/*
- * Returns the entry that records when this node first saw a connection, and creates it if necessary. Returns NULL if
- * there is no room.
- *
- * These entries have no map of their own, and are stored in the hash table "failure_marks". An entry may be overwritten
- * once it is a second old.
- */
+/* Finds or creates the record of when this node first saw a connection. Returns NULL if there is no room. */
 static __always_inline const struct failure_mark *first_packet_mark(__u64 hash, __u32 now, __u32 hz)
 {
 	struct failure_mark *free = NULL;
@@ -47,10 +41,7 @@ static __always_inline const struct failure_mark *first_packet_mark(__u64 hash, 
 	return free;
 }
 
-/*
- * Whether a peer has ever connected for flow replication since the maps were created. Index 1 of the map
- * "shadow_owners" holds the first peer's name, and is never erased.
- */
+/* Whether this node has ever had a peer. The map lists all past and present peers, starting at index 1. */
 static __always_inline bool has_had_peer(void)
 {
 	const struct shadow_owner *first = bpf_map_lookup_elem(&shadow_owners, &(__u32){ 1 });
@@ -59,11 +50,8 @@ static __always_inline bool has_had_peer(void)
 }
 
 /*
- * Gives a peer one second to replicate an unknown connection before Weir resets it. During that second, sets
- * scratch->reason so that the connection's packets are dropped silently.
- *
- * The start of each wait is stored in a table, which a flood can fill. If there is no room, the wait cannot be timed,
- * so the connection is reset at once.
+ * A packet can arrive before a peer has sent us its flow. So for the first second, drop such packets instead of
+ * resetting the connection. If too many connections are waiting, reset at once.
  */
 __noinline int wait_for_replica(struct scratch *scratch)
 {

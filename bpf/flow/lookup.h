@@ -30,14 +30,7 @@ static __always_inline __u64 source_difference(const struct flow *one, const str
 	return (word_at(one, source) ^ word_at(other, source)) << 40 | (one->vip ^ other->vip) * is_vip;
 }
 
-/*
- * Whether the record bucket->flows[way] matches the lookup key in "entry". These fields are compared:
- * - always: the client's address and port;
- * - with DIRECTION_FORWARD: also the VIP;
- * - with DIRECTION_REPLY: also the target and the translated source.
- *
- * In addition, the record's state must be in the bit mask "states".
- */
+/* Whether bucket->flows[way] has the same key as "entry", and is in one of the given states. */
 static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry,
 				    enum direction direction, __u32 states)
 {
@@ -48,10 +41,7 @@ static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way,
 	__u64 word = flow_word(&bucket->flows[way]);
 	const struct flow *flow = load_after(word, &bucket->flows[way]);
 	const struct flow_addresses *addresses;
-	/*
-	 * OR the differences of all fields into one value, and test it once. Separate comparisons would each add a
-	 * branch that the verifier must explore.
-	 */
+	/* Compare the fields without branches, to reduce the verifier's work. */
 	__u64 difference = (word ^ flow_word(&entry->flow)) << 16;
 
 	difference = or_with_barrier(difference, ~(states >> (state_of(word) & 31)) & 1);
@@ -85,8 +75,9 @@ __noinline bool record_matches(struct flow_entry *entry, __u32 id, enum directio
 }
 
 /*
- * Searches one bucket, at the positions in the bit set "ways". This is a separate function, because nesting its loop in
- * flow_search() would exceed the verifier's limit of a million instructions on Linux 6.1.
+ * Returns the id of the matching flow in one bucket, or NO_FLOW. "ways" has a bit for each slot to check.
+ *
+ * Do not inline: the Linux 6.1 verifier would reject the program as too complex.
  */
 __noinline int bucket_search(struct flow_entry *entry, __u32 index, __u64 ways, enum direction direction, __u32 states)
 {
@@ -117,10 +108,7 @@ __noinline int flow_search(struct flow_entry *entry, enum direction direction, _
 		if (!bucket || !bucket->overflowed)
 			break;
 	}
-	/*
-	 * entry->states caches the states in which this client may have flows, so that flow_find() can skip a search.
-	 * Another CPU may have changed the bucket since the cache was filled, so invalidate it.
-	 */
+	/* Another CPU may have changed the bucket, so discard the cached states. */
 	entry->states = ANY_STATE;
 	return NO_FLOW;
 }
@@ -161,10 +149,9 @@ struct found_flow {
 };
 
 /*
- * Whether this flow record matches the key. Stores the record's pointer and its first 8 bytes in *found.
+ * Whether the flow matches the key. Also fills in *found.
  *
- * Another CPU may be writing the record. The state in the first 8 bytes tells whether the other fields are valid, so it
- * must be read first. load_after() keeps the CPU from reordering these reads.
+ * Another CPU may be writing the flow, so its state must be read before its other fields.
  */
 static __always_inline bool match_short_key(struct found_flow *found, struct flow *flow, const struct short_key *key,
 					    enum direction direction)
@@ -177,9 +164,8 @@ static __always_inline bool match_short_key(struct found_flow *found, struct flo
 		return false;
 	end = word_at(found->flow, offsetof(struct flow, vip));
 	/*
-	 * This lookup is only for replies that are addressed to the client. So skip full NAT flows, whose replies go to
-	 * the NAT source address. Also skip DSR flows, whose replies bypass this host. Both kinds have a nonzero
-	 * flow->source.
+	 * A nonzero source means full NAT or DSR. Full NAT replies have their own lookup, and DSR replies bypass this
+	 * host.
 	 */
 	if (direction == DIRECTION_REPLY && found->flow->source)
 		return false;
@@ -189,12 +175,8 @@ static __always_inline bool match_short_key(struct found_flow *found, struct flo
 }
 
 /*
- * A fast lookup that checks only two positions in the bucket: the one that the hash selects, and its neighbour. Most
- * flows are in one of them.
- *
- * The parameter "expected" says whether to look for an IPv4 record or a double-size IPv6 record; see record_family().
- *
- * Only 32 bits of each address are compared, so the caller must verify an IPv6 match.
+ * Looks for a flow at its two most likely positions in the bucket. Compares only 32 bits of each address, so the caller
+ * must verify an IPv6 match.
  */
 static __always_inline bool flow_find_fast(struct found_flow *found, struct flow_bucket *bucket,
 					   const struct flow_home *home, const struct short_key *key,
@@ -208,10 +190,8 @@ static __always_inline bool flow_find_fast(struct found_flow *found, struct flow
 	if (likely(match_short_key(found, &bucket->flows[way], key, direction)))
 		return true;
 	/*
-	 * A flow has two preferred positions in its bucket. The first did not match, so try the second.
-	 *
-	 * If the second fails too, the caller must search the whole bucket with flow_find_by_tag(). IPv6 flows need
-	 * that search more often, so start loading the bucket for them now.
+	 * No match, so try the neighbouring slot. For IPv6, also prefetch the bucket, in case the caller has to search
+	 * all of it.
 	 */
 	way = second_way(found->id, expected);
 	found->id = flow_id(found->id >> WAY_BITS, way);
@@ -221,12 +201,8 @@ static __always_inline bool flow_find_fast(struct found_flow *found, struct flow
 }
 
 /*
- * Searches one bucket for a flow, and returns the flow's id or NO_FLOW. "client" and "end" are the two fields of struct
- * short_key.
- *
- * This is the second of three lookups, after flow_find_fast() and before the complete flow_find(). For speed, it
- * checks at most two records with the right tag (a 16-bit hash), so it can miss the flow. It can also return an old
- * flow of the same client, so the caller must check the flow's state.
+ * Searches one bucket quickly, and returns the flow's id or NO_FLOW. It checks at most two candidates, so it can miss
+ * the flow. The caller must check the flow's state.
  */
 __noinline int flow_find_by_tag(__u32 index, __u32 tag, __u64 client, __u64 end, enum direction direction)
 {

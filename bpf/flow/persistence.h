@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Writes the session persistence table, which binds each client to a server (see select/persistence.h). Half-open flows
- * create no entries. If a client has several flows, the newest one determines the server.
+ * Updates the session persistence table, which maps each client to the server of its newest established flow.
  *
- * An entry must not expire while its client has a flow. Instead of counting each client's flows, Weir scans the flow
- * table periodically, and renews or recreates the entry for every flow that it finds.
+ * A periodic scan renews a client's entry for as long as the client has a flow.
  */
 #ifndef WEIR_FLOW_PERSISTENCE_H
 #define WEIR_FLOW_PERSISTENCE_H
@@ -49,8 +47,8 @@ static __always_inline void persistence_describe(struct persistence_key *key, st
 }
 
 /*
- * Creates or renews the persistence entry for the flow with this id. The flow must be confirmed (no longer half-open)
- * or a replica of a peer's flow. Does nothing unless the flow's proxy has :session-persistence with a timeout.
+ * Records which target this flow uses, so that the client's next connection goes there too. Call it only for
+ * established or replicated flows.
  */
 __noinline int persistence_note(__u32 id)
 {

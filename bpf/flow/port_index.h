@@ -75,8 +75,8 @@ static __always_inline struct port_key port_key_of(const struct flow *flow)
 }
 
 /*
- * Whether a flow has the target address, target port and NAT source port in "key". The caller must compare the NAT
- * source address itself, because reading that address takes a map lookup.
+ * Compares a flow with a key. To save a map lookup, this ignores the NAT source address. The caller must check that
+ * address.
  */
 static __always_inline bool has_ports(const struct flow *flow, const struct port_key *key)
 {
@@ -88,10 +88,7 @@ static __always_inline bool has_ports(const struct flow *flow, const struct port
 	return !difference;
 }
 
-/*
- * Whether a reply's destination (key->destination) is the flow's NAT source address. The caller passes the flow's VIP,
- * because a flow may use its VIP as that address. "words" is the address length in 32-bit words.
- */
+/* Whether the packet is addressed to the flow's NAT source address. "words" is 1 for IPv4 and 4 for IPv6. */
 static __always_inline bool has_source(const struct flow *flow, const __be32 *vip, int words,
 				       const struct flow_key *key)
 {
@@ -101,10 +98,7 @@ static __always_inline bool has_source(const struct flow *flow, const __be32 *vi
 	return same_address(source, key->destination);
 }
 
-/*
- * Hashes a key to a position in the table of NAT source ports. The result is (bucket << SLOT_BITS | slot). A bucket is
- * a struct port_set.
- */
+/* Returns the key's position in the hash table. The high bits select the bucket, and the low bits select the slot. */
 static __always_inline __u32 port_home(const struct settings *settings, const struct port_key *key)
 {
 	__u64 hash = hash_mix(settings->table_key, (__u64)key->target << 32 | key->source);
@@ -142,10 +136,8 @@ static __always_inline struct flow *slot_holder(struct port_slot slot)
 }
 
 /*
- * Returns all ones if the slot has this port, and otherwise 0.
- *
- * The shift must be unsigned. After a signed shift, the verifier of Linux 6.12 explores each of the two results
- * separately, which multiplies its work for every slot.
+ * Returns all ones if the slot has this port, and otherwise 0. Keep the shift unsigned: the Linux 6.12 verifier treats
+ * a signed shift as a branch.
  */
 static __always_inline __u32 same_port_mask(const struct port_slot *slot, __be16 port)
 {
@@ -177,12 +169,8 @@ static __always_inline __u32 port_guess(const struct settings *settings, const s
 }
 
 /*
- * Looks up a NAT source port in the port index. Returns the position of its slot, or NO_SLOT. If several slots
- * have this port number, the order of preference is:
- *
- * 1. A slot whose flow matches the whole key. That flow may have just ended.
- * 2. A slot that is reserved for a new flow.
- * 3. A vacant slot, which still has the port's TIME-WAIT information.
+ * Finds the slot of a NAT source port, or returns NO_SLOT. Prefers a slot whose flow matches the key, then a reserved
+ * slot, then a vacant one. The matching flow may have just ended.
  */
 __noinline int port_search(struct port_key *key)
 {
@@ -215,12 +203,7 @@ __noinline int port_search(struct port_key *key)
 #define TIME_WAIT_TICK_SECONDS 4
 #define TIME_WAIT_SECONDS 120 /* TIME-WAIT lasts 60 s on Linux and the BSDs, and 120 s on Windows */
 
-/*
- * Returns the current time in units of TIME_WAIT_TICK_SECONDS. This clock records when a NAT source port entered
- * TIME-WAIT on the target (see port_slot.rest).
- *
- * The clock wraps after about two hours, so a long-unused port may briefly appear to be in TIME-WAIT again.
- */
+/* Returns the current time in ticks of TIME_WAIT_TICK_SECONDS. The value wraps after about two hours. */
 static __always_inline __u32 time_wait_clock(const struct settings *settings)
 {
 	return bpf_jiffies64() / (TIME_WAIT_TICK_SECONDS * settings->hz) & ((1 << TIME_WAIT_CLOCK_BITS) - 1);
@@ -250,10 +233,7 @@ __noinline enum slot_use slot_use(__u64 word)
 	return is_in_time_wait(read.slot, settings) ? SLOT_TIME_WAIT : SLOT_VACANT;
 }
 
-/*
- * Finds a free slot in the set, starting at position "home". Avoids slots whose port is in TIME-WAIT if possible,
- * because overwriting such a slot loses its TIME-WAIT timestamp.
- */
+/* Finds a free slot, starting at "home". Uses a slot in TIME-WAIT only as a last resort. */
 static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 {
 	__u32 first = home >> SLOT_BITS << SLOT_BITS;
@@ -273,10 +253,9 @@ static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 }
 
 /*
- * Reserves a slot for a port, without taking a lock. Returns the slot's position, or NO_SLOT if another CPU interfered.
+ * Reserves a slot for a port without locking. Returns the slot's position, or NO_SLOT if another CPU won the race.
  *
- * To detect interference, the caller passes two values that it read while choosing the slot: the slot's content
- * ("before") and the counter set->reservations. Both must still be unchanged.
+ * The caller must read the counter "reservations" before it chooses the slot.
  */
 static __always_inline int slot_reserve(struct port_set *set, __u32 position, union slot_word before, __be16 port,
 					__u32 reservations)
@@ -329,11 +308,8 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 }
 
 /*
- * A fast path for reserving a NAT source port. Returns the position of the reserved slot in the port table, or NO_SLOT
- * if the caller must fall back to port_reserve().
- *
- * It handles only the two cases that need no address comparison: the port number is not in the hash bucket at all, or
- * it appears exactly once, in a vacant slot.
+ * The fast path for reserving a NAT source port. Returns the slot's position, or NO_SLOT if the caller must fall back
+ * to port_reserve().
  */
 static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home, __be16 port)
 {
@@ -343,13 +319,13 @@ static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home,
 	reservations = READ_ONCE(set->reservations);
 	set = load_after(reservations, set);
 	/*
-	 * Search for the port without branches. The high byte of "found" counts the matching slots, and the low byte
-	 * sums their indices. With exactly one match, the low byte is therefore its index.
+	 * After this branch-free loop, "found" is 0 for no match, 0x100 + index for one match, and at least 0x200 for
+	 * several.
 	 */
 #pragma unroll
 	for (int i = 0; i < PORT_SLOTS; i++) {
 		found += (0x100 + i) & same_port_mask(&set->slots[i], port);
-		barrier_var(found); /* keeps the compiler from saving all 15 results on the stack */
+		barrier_var(found); /* without this, clang spills each iteration's result to the stack */
 	}
 	if (found >= 0x200)
 		return NO_SLOT;
@@ -384,7 +360,7 @@ static __always_inline void port_publish(__u32 position, int id)
 		slot_publish(set, position, id);
 }
 
-/* Reads a slot of the NAT port index. "position" comes from port_search(). Returns a zeroed slot for NO_SLOT. */
+/* Returns the slot at this position, or an empty slot if the position is NO_SLOT. */
 static __always_inline struct port_slot slot_at(int position)
 {
 	struct port_set *set = position < 0 ? NULL : port_set_of(position);

@@ -28,13 +28,8 @@ static __always_inline void probe_inherited(struct flow *flow)
 }
 
 /*
- * Restarts the keepalive probes of a flow that this node took over from another node. Call this on a FIN or an RST.
- *
- * This node may have missed a FIN before the takeover. For example:
- * 1. The client sends its FIN through the other node. Then this node takes over the flow.
- * 2. This node sends probes. They reveal nothing, because a half-closed connection still answers them.
- * 3. The target sends its FIN, which closes the connection. This node has seen only one FIN, so it must probe again to
- * find out that the connection is closed.
+ * Called on a FIN or an RST. If we took the flow over from another node, we may have missed an earlier FIN. So send
+ * keepalive probes again, to find out whether the connection is still open.
  */
 static __always_inline void probe_again_if_inherited(struct flow *flow)
 {
@@ -61,10 +56,8 @@ static __always_inline void probe_cancel(struct flow *flow)
 }
 
 /*
- * Asks user space to send a keepalive probe if one is due. Returns whether a probe was requested.
- *
- * The expiry timer may call this several times per second for the same flow. To avoid a burst, the flow's three probes
- * are spread out: they are due after 1, 2 and 3 seconds of idle time.
+ * If a keepalive probe is due, asks user space to send it and returns true. Probes are due after 1, 2 and 3 seconds of
+ * idle time.
  */
 static __always_inline bool probe_if_due(__u32 id, struct flow *flow, const struct settings *settings)
 {

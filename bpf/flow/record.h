@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Inserts, reads, writes and frees flow records under their bucket's lock. To hold the lock only briefly, these
- * functions first find a record without it. Then they take the lock and check that the record still matches.
+ * Locked access to flow records.
  *
- * Half-open flows and replicas of peers' flows must be changed under this lock. To change one, copy its record into a
- * struct flow_entry, edit the copy, and write it back with these functions.
+ * Never edit a half-open or replicated flow in place. Read it into a struct flow_entry, edit that copy, and write it
+ * back.
  */
 #ifndef WEIR_FLOW_RECORD_H
 #define WEIR_FLOW_RECORD_H
@@ -69,8 +68,8 @@ static __always_inline bool record_peek(struct flow_entry *entry, enum direction
 }
 
 /*
- * Like record_read(), but for a :per-datagram listener. The hash of these flows includes the target, so set the target
- * in "entry" first. That hash stays in "entry", so do not reuse "entry" to look up an ordinary flow.
+ * Like record_read(), but for UDP that is balanced per datagram. The caller must set the entry's target first.
+ * Overwrites the entry's hash.
  */
 static __always_inline bool record_read_per_datagram(struct flow_entry *entry, enum direction direction)
 {
@@ -129,10 +128,7 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
 	state = bucket->flows[way].state;
 	target = bucket->flows[way].target;
 	owner = bucket->flows[way].owner;
-	/*
-	 * Another CPU may have changed the record since the caller copied it. To be freed (FLOW_NONE), the record must
-	 * still have the same client and VIP. To be overwritten, it must also have the same target.
-	 */
+	/* Check that this is still the same flow, because another CPU may have replaced it. */
 	same = has_key(bucket, way, entry, DIRECTION_FORWARD, states) &&
 	       (entry->flow.state == FLOW_NONE || has_key(bucket, way, entry, DIRECTION_REPLY, states));
 	if (same && entry->flow.state == FLOW_NONE)
@@ -152,12 +148,9 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
 }
 
 /*
- * Writes the caller's copy of a flow ("entry") back to the table, or frees the record if the copy is in FLOW_NONE.
+ * Writes a copy of a flow back to the table. If the copy's state is FLOW_NONE, frees the record instead.
  *
- * Another CPU may have changed the record since it was copied. Returns false, and changes nothing, if:
- * - the record no longer exists;
- * - its state is not in the bit mask "states"; or
- * - it now has a different target. This last check is skipped when freeing.
+ * "states" is a bit mask of the record's expected states. Returns false if another CPU has made a conflicting change.
  */
 static __always_inline bool record_write(struct flow_entry *entry, __u32 states)
 {
@@ -180,8 +173,8 @@ static __always_inline void half_open_change(struct flow_entry *entry, enum flow
 }
 
 /*
- * Frees the flow that has the same client and VIP as "entry", if its state is in the bit mask "states". Returns false
- * if there is no such flow. Do not use this function for confirmed flows.
+ * Removes a flow from the table if it is in one of the given states, and returns whether it did. The flow must not be
+ * in a CONFIRMED state.
  */
 static __always_inline bool record_remove(struct flow_entry *entry, __u32 states)
 {
@@ -190,10 +183,9 @@ static __always_inline bool record_remove(struct flow_entry *entry, __u32 states
 }
 
 /*
- * Frees a flow record, unless it has changed since the caller read it. The caller passes the values that it read: the
- * record's first 8 bytes in "word", and its timestamp in "seen".
+ * Frees a flow record only if it still holds the expected values, like a compare-and-swap.
  *
- * Returns flow.owner, which identifies the peer that owns a replicated flow. Returns -1 if nothing was freed.
+ * "word" is the expected first 8 bytes, and "seen" is the expected timestamp. Returns flow.owner, or -1 on a mismatch.
  */
 static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
 {
@@ -212,10 +204,7 @@ static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
 	return owner;
 }
 
-/*
- * evict() returns the evicted flow's target index ORed with these flags, which takes less BPF stack than a struct. The
- * caller then updates the counters, after unlocking the bucket.
- */
+/* Flags in the return value of evict(). A struct would take more BPF stack. */
 #define VICTIM_EXISTS 0x10000
 #define VICTIM_TIMED_OUT 0x20000
 
@@ -286,8 +275,8 @@ __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 }
 
 /*
- * Returns the hash bucket for a new flow, or NULL if the table may already have a flow from this client address and
- * port. Sets *inserts to the bucket's insertion counter, which lets the caller detect a race with another CPU.
+ * Returns the bucket for a new flow, or NULL if the flow may exist already. Stores the bucket's insertion count in
+ * *inserts.
  */
 static __always_inline struct flow_bucket *bucket_for_new_client(const struct flow_entry *entry, __u32 *inserts)
 {
@@ -327,7 +316,7 @@ static __always_inline bool record_put_if_free(struct flow_bucket *bucket, struc
 	return is_vacant;
 }
 
-/* Like record_put_if_free(), but uses any position of the home bucket, and evicts a half-open flow if necessary. */
+/* Inserts a flow into its hash bucket. May evict a half-open flow to make room. */
 static __always_inline bool record_evict_and_put(struct flow_entry *entry, __u32 inserts)
 {
 	struct vacancy vacancy = {};
@@ -358,11 +347,8 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 }
 
 /*
- * Returns the states in which an existing flow counts as a duplicate of this new flow.
- *
- * - TCP: only half-open states. A confirmed flow may be an older connection whose port the client is reusing.
- * - UDP: confirmed states too, because another CPU may have just created and confirmed the same flow. A second record
- *   could get a different target or source port.
+ * Returns the states to search when checking a new flow for duplicates. TCP skips confirmed flows, because the client
+ * may be reusing the port of an old connection.
  */
 static __always_inline __u32 existing_states(const struct flow *flow)
 {
@@ -372,9 +358,9 @@ static __always_inline __u32 existing_states(const struct flow *flow)
 #define INSERT_TRIES 16 /* a try fails only if another CPU has changed the same bucket meanwhile */
 
 /*
- * Inserts the entry into the table, unless the flow exists already. The order of the steps prevents a race: first
- * choose a free position, then search for a duplicate, then call record_put(). If another CPU inserts a duplicate after
- * the search, record_put() sees that the bucket has changed and fails. The steps are then repeated.
+ * Adds a flow to the table if it is absent.
+ *
+ * Keep the duplicate check between vacancy_find() and record_put(). Otherwise, two CPUs could insert the same flow.
  */
 __noinline enum insert_result record_insert(struct flow_entry *entry)
 {

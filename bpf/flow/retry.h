@@ -53,12 +53,8 @@ static __always_inline bool was_tried(__u32 retries, __u32 target)
 }
 
 /*
- * Whether to send a client's retransmitted SYN to another target. A retry is due if the current target has refused the
- * connection, or has not answered in time.
- *
- * With session persistence, changing the target would cost the client its session. One lost SYN, for example in a
- * failover, should not cause that. So Weir waits longer, and the first retransmission (after 1 s) still goes to the
- * original target.
+ * Whether it is time to try another target for this connection. Weir waits longer for a sticky client, which would lose
+ * its session on another target.
  */
 static __always_inline bool is_retry_due(const struct scratch *scratch, const struct settings *settings)
 {
@@ -66,9 +62,8 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
 	/*
-	 * Clients typically retransmit a SYN at 1 s and at 3 s. The normal timeout of 0.5 s makes the first
-	 * retransmission go to a new target. With session persistence, the first target gets 1.5 s, so the switch
-	 * happens at the second retransmission. has_time checks that the half-open flow lives that long.
+	 * A target normally has 0.5 s to answer. A sticky client's usual target has 1.5 s, so that it also gets the
+	 * first retransmitted SYN.
 	 */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
@@ -94,8 +89,8 @@ static __always_inline struct saved_syn *saved_syn_of(const struct flow_entry *e
 }
 
 /*
- * Returns the seed for the checksum of a saved SYN. The seed depends on the flow, so the checksum fails if another flow
- * has overwritten the SYN with its own. The checksum also fails if two CPUs wrote the SYN at once.
+ * Flows can overwrite each other's saved SYNs. To detect this, each SYN is stored with a checksum that starts from this
+ * hash of its flow.
  */
 static __always_inline __u32 saved_syn_seed(const struct flow_entry *entry)
 {
@@ -120,10 +115,7 @@ __noinline int syn_save(hook_context *context, struct packet *packet, struct flo
 	for (__u32 i = 0; i < SYN_WORDS; i++) {
 		const __u32 *word = words + i;
 
-		/*
-		 * The verifier needs the bounds check and the read to use the same pointer. Without the barrier, the
-		 * compiler may compute the address separately for each.
-		 */
+		/* Keep clang from recomputing "word" after the bounds check, or the verifier rejects the read. */
 		barrier_var(word);
 		if (i >= length || (const void *)(word + 1) > end)
 			break;

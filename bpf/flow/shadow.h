@@ -11,10 +11,7 @@
 #include "flow/record.h"
 #include "select/listener.h"
 
-/*
- * Whether the flow's listener preserves the destination port, so that VIP:8001 goes to the target's port 8001.
- * Listeners with several ports do this for targets that have no configured port.
- */
+/* Whether the flow's listener has several ports and preserves them, so that VIP:8001 goes to target:8001. */
 static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
 {
 	const struct service *service =
@@ -36,13 +33,7 @@ static __always_inline void shadow_infer_header(struct flow_entry *entry)
 		entry->flow.mode |= service->flags & SERVICE_PROXY_V1 ? MODE_PROXY_V1 : MODE_PROXY_V2;
 }
 
-/*
- * Looks up this node's index for the target of a replicated flow. Returns false if this node has no such target.
- *
- * A target without a port, written "10.0.0.1:any", uses the port that the client connected to. So a flow from VIP:80 to
- * 10.0.0.1:80 matches both "10.0.0.1:80" and "10.0.0.1:any". If both are configured, the flow's listener decides:
- * "10.0.0.1:any" is chosen if the listener has several ports, and "10.0.0.1:80" otherwise.
- */
+/* Looks up this node's index for the target of a replicated flow. Returns false if the target is unknown. */
 __noinline bool shadow_resolve_target(struct flow_entry *entry)
 {
 	const __u32 *index, *portless;
@@ -76,8 +67,8 @@ static __always_inline bool may_have_shadow(const struct flow_entry *entry)
 }
 
 /*
- * Looks up the shadow (a replica of a peer's flow) that matches the entry's addresses and ports, and copies it into the
- * entry. Returns false if there is no shadow, or if this node does not know the shadow's target.
+ * Looks up a replica of a peer's flow and copies it into *entry. Returns false if the replica or its target is not
+ * found.
  */
 static __always_inline bool shadow_read(struct flow_entry *entry, enum direction direction)
 {

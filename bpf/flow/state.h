@@ -59,7 +59,7 @@
 
 enum flow_event {
 	ON_FLAGS, /* sets flags on the flow, but keeps its state */
-	ON_REOPENING_ENDED, /* the client is no longer reconnecting from the same port; clears FLOW_REOPENING */
+	ON_REOPENING_ENDED, /* the client's attempt to reconnect is over */
 	ON_FIRST_PACKET, /* the flow's first packet after a takeover from a peer; clears FLOW_PROMOTED */
 	ON_SYN_ACK,
 	ON_UDP_REPLY,
@@ -164,12 +164,7 @@ static __always_inline void entry_apply(struct flow_entry *entry, enum flow_even
 	entry->flow.flags = flags_of(word);
 }
 
-/*
- * Whether a flow counts as an open connection for connection limits, draining and statistics. An idle TCP connection
- * (FLOW_SILENT) is still open. Keep this function in sync with StoredFlow.isOpen() in Java.
- *
- * The parameter "word" holds the flow's state and flags.
- */
+/* Whether a flow counts as an open connection. Keep in sync with StoredFlow.isOpen() in Java. */
 static __always_inline bool is_open(const struct flow *flow, __u64 word)
 {
 	return (state_of(word) == FLOW_ESTABLISHED ||
@@ -236,14 +231,9 @@ static __always_inline void account_change(__u32 id, struct flow *flow, __u8 fro
 #define CHANGE_TRIES 4 /* a try fails only if another CPU has changed the same flow meanwhile */
 
 /*
- * Performs the compare-and-swap for flow_change(). Returns 0 if nothing changed. Otherwise the result contains:
- * - bits 0 to 7: the old state
- * - bits 8 to 15: the new state
- * - bits 16 and 17: the old and the new value of is_open()
- * - bits 24 to 31: the flags that changed
+ * Changes a flow's state atomically. Returns the old and new state packed for flow_change(), or 0 if nothing changed.
  *
- * The function is global, so the verifier checks it separately from its caller. If it were inlined, the verifier would
- * check the caller's counter updates once for each kind of event.
+ * Not inlined, so that the BPF verifier checks it only once.
  */
 __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 added)
 {
@@ -259,10 +249,7 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 		next = flow_next(current, event, added);
 		if (next == current || !same_client(current, word) || !is_in(CONFIRMED | REPLACED, state_of(current)))
 			break;
-		/*
-		 * A packet has arrived on an idle flow (ON_ACTIVE). Update the last-seen time before changing the
-		 * state. Otherwise the expiry timer could see the old time and mark the flow as idle again.
-		 */
+		/* Update the timestamp first, or the expiry timer could mark the flow idle again. */
 		if (event == ON_ACTIVE)
 			flow->seen = jiffies();
 		if (__sync_val_compare_and_swap((__u64 *)flow, current, next) == current)
@@ -273,11 +260,9 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 }
 
 /*
- * Applies an event to the state machine of a confirmed flow. Returns the old state, or FLOW_NONE if nothing changed. If
- * several CPUs end a flow at once, only one updates the counters.
+ * Applies an event to a confirmed flow. Returns the old state, or FLOW_NONE if nothing changed.
  *
- * "word" is the caller's copy of the record's first 8 bytes, which identify the client. If the record has since been
- * reused for another client, the event is ignored.
+ * "word" identifies the client. If the record now belongs to another client, the event is ignored.
  */
 __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event event, __u32 added)
 {
@@ -296,10 +281,7 @@ __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event eve
 	return before;
 }
 
-/*
- * Whether Weir aborted this TCP flow before its connection had closed, for example at an operator's request. Weir keeps
- * the record of such a flow, so that the connection's next packet does not create a new flow.
- */
+/* Whether Weir aborted this TCP flow while the connection was still open. */
 static __always_inline bool was_deleted(const struct flow *flow, __u64 word)
 {
 	return state_of(word) == FLOW_REPLACED &&
@@ -308,8 +290,7 @@ static __always_inline bool was_deleted(const struct flow *flow, __u64 word)
 }
 
 /*
- * Ends a confirmed flow, and sets the flags in "added". For TCP, Weir then resets the client and the target (see
- * deleted.h). Returns false if the flow has already ended.
+ * Aborts an established flow, or returns false if it has already ended. "added" holds extra flags to set on the flow.
  */
 static __always_inline bool flow_delete(__u32 id, struct flow *flow, __u64 word, __u8 added)
 {
@@ -343,11 +324,8 @@ __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 }
 
 /*
- * Whether Weir resets this flow when it is idle. This applies to TCP connections of a proxy with :on-idle :reset.
- *
- * A flow that was just taken over from a peer (FLOW_PROMOTED) is exempt, because it may only look idle. When a peer's
- * Java process dies, its BPF programs can keep forwarding the flow, and this node sees none of that traffic. The
- * exemption ends when this node sees a packet of the flow, such as the answer to a keepalive probe (flow/probe.h).
+ * Whether Weir resets this flow when it is idle. A flow just taken over from a peer (FLOW_PROMOTED) is exempt, because
+ * its traffic may still be going through that peer.
  */
 static __always_inline bool resets_when_idle(const struct flow *flow, const struct settings *settings)
 {

@@ -34,11 +34,8 @@ __noinline int challenge_number(struct flow_key *key)
 }
 
 /*
- * Weir caches the client addresses that have passed a SYN challenge. This function returns the cache slot for
- * "address", and computes a token in *present. To mark the address as verified, store the token in the slot.
- *
- * The token is hash(address) + the current time in units of PROOF_SECONDS. The hash tells apart addresses that share a
- * slot, and the time lets is_proven() reject old tokens.
+ * Returns an address's slot in the cache of verified clients. To mark the address as verified, store the output value
+ * *present in that slot.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {
@@ -59,8 +56,8 @@ __noinline bool is_proven(struct flow_key *key)
 }
 
 /*
- * Whether a client's RST has the sequence number expected in reply to Weir's SYN challenge. If so, the client's address
- * is not forged, and is recorded as verified.
+ * Checks a client's answer to a SYN challenge. If it is correct, marks the client's address as verified and returns
+ * true.
  */
 __noinline bool challenge_accept(struct flow_key *key, __u32 sequence)
 {

@@ -37,13 +37,9 @@
 #define TAG_V6_ADDRESSES 1
 
 /*
- * Hashes a client's address and port to locate its flow. The result is a bucket, a preferred position ("way") in that
- * bucket, and a short hash ("tag") for quick comparisons.
+ * Hashes a client's address and port to a position in the flow table. Keep in sync with FlowBuckets in Java.
  *
- * "salt" is normally 0. For a :per-datagram listener it is a hash of the target, so that one client's flows to
- * different targets land in different buckets.
- *
- * Keep this function in sync with the Java class FlowBuckets.
+ * "salt" is normally 0. Other values spread one client's flows over several buckets.
  */
 static __always_inline struct flow_home flow_home(const struct settings *settings, __u64 salt, __u8 family,
 						  const __be32 *client, __be16 port, __u8 protocol)
@@ -86,20 +82,15 @@ static __always_inline __u64 way_of(__u32 id)
 }
 
 /*
- * Returns the index at which an IPv6 flow starts in its bucket. This index is always even, because an IPv6 flow fills
- * two array elements. The result is clamped to satisfy the verifier.
- *
- * The argument is either an index in the bucket or a flow id.
+ * Rounds an index down to an even number, because IPv6 flows are stored in pairs of slots. The clamp is for the
+ * verifier.
  */
 static __always_inline __u64 pair_of(__u32 way)
 {
 	return at_most(way & ((1 << WAY_BITS) - 2), FLOW_WAYS - 2);
 }
 
-/*
- * Returns a flow's second-choice position in its bucket. It is the neighbour of the first choice, "home". For IPv6, the
- * neighbour is two positions away, because an IPv6 flow occupies two positions.
- */
+/* Returns the slot to try if a flow's preferred slot, "home", is taken. IPv6 flows use pairs of slots. */
 static __always_inline __u64 second_way(__u32 home, __u8 family)
 {
 	return family == FAMILY_V6 ? pair_of(home ^ 2) : way_of(home ^ 1);
@@ -144,7 +135,7 @@ static __always_inline __u8 target_family(const struct flow *flow)
 	return tunnel_of(flow).family ?: translated_family(flow);
 }
 
-/* Returns FAMILY_V6 if the flow's client or target is IPv6. An IPv6 record fills two positions in a hash bucket. */
+/* Returns FAMILY_V6 if either the client or the target uses IPv6. */
 static __always_inline __u8 record_family(const struct flow *flow)
 {
 	return flow->family == FAMILY_V6 ? FAMILY_V6 : target_family(flow);
@@ -169,10 +160,7 @@ static __always_inline void source_address(__be32 *address, const struct flow *f
 		address[i] = chosen[i];
 }
 
-/*
- * Prefetches a bucket's tags, its lock and the record at position "way", so that the cache misses overlap. It uses
- * plain loads, because BPF has no prefetch instruction.
- */
+/* Prefetches the parts of a bucket that a lookup needs. BPF has no prefetch instruction, so this uses dummy reads. */
 static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __u32 way, __u8 family)
 {
 	(void)READ_ONCE(bucket->tag[0]);
@@ -183,12 +171,8 @@ static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __
 }
 
 /*
- * Finds the records in a bucket that may have this 16-bit hash tag. Returns a mask with one bit for each candidate;
- * decode it with first_way().
- *
- * For speed, the loop compares four tags at once in a 64-bit word. This has two side effects. First, the record after a
- * true match can be reported by mistake, so the caller must verify each candidate. Second, the bits are interleaved:
- * record p has bit 16 * (p % 4) + p / 4.
+ * Returns a bitmask of the slots ("ways") that may have this tag. The caller must verify each slot. The bits are not in
+ * slot order, so read them with first_way().
  */
 static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16 tag)
 {
@@ -206,10 +190,7 @@ static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16
 	return ways >> 8 & 0x007f007f00ff00ffULL;
 }
 
-/*
- * Returns the position in the bucket of one match from tagged_ways(). "ways" must not be 0. To move on to the next
- * match, clear the lowest set bit: "ways &= ways - 1".
- */
+/* Given a bit mask of matching slots from tagged_ways(), returns the index of one of them. The mask must not be 0. */
 static __always_inline __u64 first_way(__u64 ways)
 {
 	__u64 below = (ways & -ways) - 1;

@@ -23,10 +23,7 @@
 
 #define RECENT_BYTES_BITS 22
 #define RECENT_HALF_FULL 0x8020000080200000ULL
-/*
- * The most bytes that one packet adds to flow.recent_totals. A larger (BIG TCP) packet adds its remaining bytes
- * directly to the map "totals".
- */
+/* The most bytes that one packet may add to flow.recent_totals. Any excess goes into the "totals" map. */
 #define RECENT_PACKET_MAX 0x10000
 
 static __always_inline void totals_add_recent(__u64 *packets, __u64 *bytes, __u64 recent)

@@ -63,10 +63,10 @@ static __always_inline void hook_update_checksum(hook_context *context, __u32 de
 static __always_inline bool hook_make_room(hook_context *context, struct tunnel tunnel);
 
 /*
- * Makes room for translating between IPv4 and IPv6. Removes the IP header, including options or extension headers. In
- * its place, inserts space for a header of the other IP version, followed by "extension_bytes" more bytes. The caller
- * must fill that space. In an XDP program, the caller must also write the Ethernet addresses. Returns false if the
- * packet must be dropped.
+ * Resizes the IP header from IPv4 to IPv6, or the reverse. extension_bytes reserves room for extension headers. Returns
+ * false on failure.
+ *
+ * The caller must fill in the new header. In XDP, it must also write the MAC addresses.
  */
 static __always_inline bool hook_replace_ip_header(hook_context *context, const struct packet *packet,
 						   __u32 extension_bytes);

@@ -20,13 +20,7 @@ enum step {
 	STEP_TRACK_UNCONFIRMED_REPLY,
 	STEP_TRACK_DELETED,
 	STEP_TRACK_HEADER, /* the target has not acknowledged the PROXY header yet */
-	/*
-	 * Sends the target a probe (an empty SYN-ACK) instead of the client's packet, to test whether the target's
-	 * socket is still open. Used only with the PROXY protocol; see mode/proxy_guard.h.
-	 *
-	 * Forwarding the client's packet would be unsafe. If the socket is closed, the target could mistake the packet
-	 * for the last ACK of a SYN cookie handshake, and open a connection without Weir's PROXY header.
-	 */
+	/* Probe whether the target's socket is still open, instead of forwarding the packet. See mode/proxy_guard.h. */
 	STEP_GUARD_PROBE,
 	STEP_CONFIRM,
 	STEP_TRANSLATE,

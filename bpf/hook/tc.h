@@ -73,10 +73,7 @@ __noinline int fix_checksum(hook_context *context, struct packet *packet, __u32 
 	if (bpf_l4_csum_replace(context, offset, 0, address_delta, flags | BPF_F_PSEUDO_HDR) ||
 	    bpf_l4_csum_replace(context, offset, 0, header_delta, flags))
 		return 0;
-	/*
-	 * Add the address change to skb->csum (the sum over the whole packet); bpf_l4_csum_replace() does not do this.
-	 * IPv4 needs no update, because its new header checksum cancels out the address change.
-	 */
+	/* IPv6 has no header checksum to offset the address change, so skb->csum must be adjusted by hand. */
 	if (v6)
 		hook_update_checksum(context, address_delta);
 	return 1;
@@ -110,11 +107,8 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 	if (options && bpf_skb_adjust_room(context, -options, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO))
 		return false;
 	/*
-	 * skb->csum is a running checksum that includes the old IP header. Before replacing that header, take it out of
-	 * the checksum by overwriting it with zeros.
-	 *
-	 * An unmodified IPv4 header can be skipped, because it sums to zero. That is no longer true if its options were
-	 * removed above.
+	 * Zero the old IP header to remove it from skb->csum. An unchanged IPv4 header already sums to zero, so skip
+	 * it.
 	 */
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :
@@ -126,9 +120,8 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 }
 
 /*
- * Prepares a packet for translation to the other address family. Returns false if it cannot be translated. IPv6
- * requires a UDP checksum, so a missing checksum is computed. A fragmented datagram without a checksum cannot be
- * translated (RFC 7915 section 4.5).
+ * Prepares a packet for translation between IPv4 and IPv6. Returns false if it cannot be translated (RFC 7915 section
+ * 4.5).
  */
 __noinline bool prepare_other_family(hook_context *context, struct packet *packet)
 {
@@ -160,7 +153,7 @@ __noinline enum step tc_translate(hook_context *context, struct scratch *scratch
 		return STEP_FRAGMENT;
 	if (scratch->rewrite.mode & MODE_CROSS_FAMILY && !is_drop(obstacle) && !prepare_other_family(context, packet))
 		return refuse(scratch, REASON_UNTRANSLATABLE);
-	if (obstacle != REASON_REPLY_BY_STACK) /* such a reply is counted later, at TC egress */
+	if (obstacle != REASON_REPLY_BY_STACK) /* avoid counting a reply both here and at egress */
 		count_packet(scratch, settings);
 	if (is_drop(obstacle) || stays_untranslated(obstacle))
 		return refuse(scratch, obstacle);

@@ -163,10 +163,9 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 }
 
 /*
- * Drops a packet that XDP does not forward, or passes it to the TC program weir_ingress.
+ * Handles a packet that XDP does not forward. Silent drops happen here, and everything else goes on to TC.
  *
- * XDP handles and counts only silent drops. TC handles and counts the rest. In particular, TC sends the RSTs and ICMP
- * errors, because they may not fit into the XDP buffer.
+ * XDP sends no RSTs or ICMP errors, because they may not fit in its buffer.
  */
 static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress)
 {

@@ -23,10 +23,8 @@
 #include "select/listener.h"
 
 /*
- * The assumed size of a connection's first TCP window, in bytes.
- *
- * If the client's final handshake ACK is lost, the next packet that Weir sees may be any data segment of the first
- * window. So Weir accepts any of these segments as the end of the handshake.
+ * The assumed size of the initial TCP window, in bytes. The handshake's final ACK may be lost, so any segment in this
+ * window also completes the handshake.
  */
 #define FIRST_WINDOW 65536
 
@@ -48,11 +46,8 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * A client may connect from one port through two VIPs to the same target. Weir normally refuses the second
-	 * flow, because it could not tell the replies of the two flows apart. In DSR, replies bypass Weir, so both
-	 * flows should be allowed.
-	 *
-	 * To make them look different to that check, give each flow its VIP as a dummy NAT source, with port 0.
+	 * A client may reach the same target through two VIPs, from the same port. Make the VIP part of the flow's
+	 * identity, so that the second flow is not refused as a duplicate.
 	 */
 	flow->source = SOURCE_VIP;
 	flow->answered = ANSWERED_UNPROVEN; /* Weir sees no replies in DSR, so a timeout is not a target failure */

@@ -21,9 +21,8 @@
 #include "mode/source_port.h"
 
 /*
- * Weir never reports a smaller path MTU than this to a full NAT target. The target keeps one path MTU per remote
- * address (RFC 1191 section 6.2), and many clients share each NAT source address. Without this lower limit, one client
- * with a tiny MTU would shrink the packets of all those clients.
+ * The smallest path MTU that Weir reports to a target in full NAT. Clients share a source address, so one client's tiny
+ * MTU would slow them all (RFC 1191 section 6.2).
  */
 #define SHARED_MTU_MIN 1280
 
@@ -55,16 +54,8 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * A target on this host normally gets no source NAT. Its replies pass through the data path anyway, and
-	 * the kernel drops incoming packets that have one of this host's addresses as their source.
-	 *
-	 * The exception is a client with the same address as the target, such as a Kubernetes node that calls
-	 * its own API server through the VIP. Without source NAT, a failover would break its connection:
-	 * 1. The VIP moves to a peer, so the client's packets now go to that peer.
-	 * 2. The peer forwards them back to the target on this host.
-	 * 3. They arrive with this host's address as their source, so the kernel drops them.
-	 *
-	 * A client with a loopback address is not at risk, because its packets never leave the host.
+	 * A local target needs source NAT only if the client has the same address. After a failover, that client's
+	 * packets come back through a peer. Without source NAT, the kernel would drop them as spoofed.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
 		return same_address(target->address, client) && !address_is_loopback(target->family, client);
@@ -72,11 +63,8 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 }
 
 /*
- * Finds a VIP to use as the NAT source address when translating between IPv4 and IPv6. Only the listener's first VIP of
- * the target's address family is considered.
- *
- * Returns the VIP's index in the map "sources". Returns SOURCE_NONE if there is no such VIP, or if the VIP is outside
- * the target's subnet.
+ * Finds a VIP with the same IP version and subnet as the target, for use in source NAT. Returns its index, or
+ * SOURCE_NONE. Only the first VIP of that version is tried.
  */
 static __always_inline __u8 vip_for_other_family(const struct service *service, const struct target *target)
 {
@@ -102,14 +90,7 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 		flow->source = vip_for_other_family(service, target);
 	if (flow->source)
 		return REASON_NONE;
-	/*
-	 * Use the VIP as the NAT source address in two cases:
-	 * - The target is in the VIP's subnet.
-	 * - The target runs on this host, so there is no route to take a source address from.
-	 *
-	 * For a wildcard listener, the "VIP" is whichever address the client connected to. That address is used
-	 * only if it belongs to this host.
-	 */
+	/* Use the VIP as the source address if the target is in the VIP's subnet or on this host. */
 	if (!crosses &&
 	    (is_in_network_of(target, entry->addresses.vip) ||
 	     (may_be_local && is_on_this_host((struct target *)target))) &&
@@ -123,11 +104,10 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 }
 
 /*
- * Builds the flow table key for a reply in full NAT. The key needs the client's address, which the reply does not
- * contain. So this function finds the flow by its NAT source port, and copies the address from the flow. Returns false
- * if no flow uses that port.
+ * Builds the lookup key for a reply in full NAT. The reply lacks the client's address, so the flow is found by its NAT
+ * port. Returns false if no flow uses that port.
  *
- * The flow is read without a lock. If it changes meanwhile, the key simply matches nothing.
+ * No lock is needed: a stale key matches nothing.
  */
 __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struct flow_key *key)
 {
@@ -190,10 +170,8 @@ static __always_inline void full_nat_rewrite(struct rewrite *rewrite, const stru
 }
 
 /*
- * Applies full NAT to the source address of an ICMP error, as for any other packet of the flow.
- *
- * Even an error from a router gets the translated source address. If this host forwarded the error with the router's
- * address, the network might drop it as spoofed.
+ * Applies source NAT to an ICMP error. With its original source address, the forwarded error might be dropped as
+ * spoofed.
  */
 static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet)
 {
@@ -201,13 +179,9 @@ static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const
 }
 
 /*
- * Keeps a half-open flow when its client sends the first RST, because the client may still be trying to connect.
- * Returns whether the flow was kept.
+ * Lets a half-open flow survive one RST from its client. Returns true if the flow is kept.
  *
- * Suppose that the target still has an old connection on the flow's NAT source port, for example after a SYN flood. The
- * target answers the client's SYN with a plain ACK. The client rejects that ACK with an RST, which ends the old
- * connection at the target. The client then retransmits its SYN. Keeping the flow lets that SYN use the same port,
- * which is now free at the target.
+ * The client may only be resetting a stale connection on the target, and will then send its SYN again.
  */
 static __always_inline bool full_nat_outlives_reset(const struct packet *packet, struct flow_entry *entry)
 {
@@ -220,11 +194,8 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 }
 
 /*
- * Whether the target could mistake this client packet for part of an older connection. For the matching check on the
- * target's packets, see is_direct_reply().
- *
- * Weir reuses NAT source ports, so the target may still have an older connection from this flow's port. A SYN-ACK from
- * the target proves that it has none. Until the SYN-ACK arrives, only SYNs and RSTs are safe to forward.
+ * Whether the target could mistake this packet for part of an older connection from the same NAT port. Until the target
+ * sends its SYN-ACK, only SYNs and RSTs are safe to forward.
  */
 static __always_inline bool full_nat_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {
@@ -233,11 +204,8 @@ static __always_inline bool full_nat_may_reach_earlier(const struct packet *pack
 }
 
 /*
- * Handles a FIN in full NAT. If the target closes the connection first, its socket enters TIME-WAIT, and it may reject
- * a new SYN from the same NAT source port. So this function marks the port, which tells the port allocator about that
- * risk.
- *
- * acknowledges_fin is true if the packet comes from the target and acknowledges the client's FIN.
+ * Handles a FIN. If the target closes first, its socket enters TIME-WAIT, so warn the port allocator about reusing this
+ * flow's port.
  */
 static __always_inline void full_nat_note_fin(hook_context *context, const struct packet *packet, struct flow *flow,
 					      enum direction direction, bool acknowledges_fin)

@@ -12,10 +12,7 @@
 #include "mode/proxy_protocol.h"
 #include "mode/splice.h"
 
-/*
- * Whether this flow's handshake is simple enough for the fast path. The fast path rewrites only addresses and ports. It
- * cannot handle the special cases that flow->answered records, such as a refused SYN.
- */
+/* Whether the fast path can handle this handshake. Anything unusual, such as a refused SYN, needs the slow path. */
 static __always_inline bool mode_has_plain_handshake(const struct flow *flow)
 {
 	return !(flow->mode & (MODE_CROSS_FAMILY | MODE_PROXY | MODE_SPLICED)) &&
@@ -29,12 +26,7 @@ static __always_inline bool mode_is_plain_listener(const struct service *service
 				   SERVICE_PROXY_V2));
 }
 
-/*
- * Whether the fast path can handle this listener's SYNs. The fast path can only choose a target and a source port, and
- * create a flow record.
- *
- * The mask is an allowlist of listener flags. So any flag that is added in the future uses the slow path by default.
- */
+/* Whether the fast path can handle this listener's SYNs. It supports only the flags listed here. */
 static __always_inline bool mode_has_fast_syn(const struct service *service)
 {
 	return !(service->flags & ~(SERVICE_ROUTES | SERVICE_PERSISTENT | SERVICE_HAS_VIP | SERVICE_SAME_PORT |
@@ -74,9 +66,9 @@ static __always_inline void mode_begin(hook_context *context, const struct packe
 }
 
 /*
- * The fast path's version of mode_choose(): sets a new flow's forwarding mode. Returns false on failure.
+ * Sets up full NAT or DSR for a new flow, and returns true on success.
  *
- * The caller must have checked mode_has_fast_syn(), and that the target is on another host.
+ * Call this only if mode_has_fast_syn() is true and the target is on another host.
  */
 static __always_inline bool mode_choose_fast(hook_context *context, const struct packet *packet,
 					     struct flow_entry *entry, const struct service *service,
@@ -118,9 +110,8 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 		set_first_sequence(flow, bpf_ntohl(tcp->seq) + 1);
 	}
 	/*
-	 * A connection that was adopted mid-stream (this node never saw its SYN) cannot use full NAT or the PROXY
-	 * protocol. This node does not know which source NAT port the connection had, or whether the target got the
-	 * PROXY header.
+	 * Full NAT and the PROXY protocol need state from the handshake, so they cannot pick up a connection
+	 * mid-stream.
 	 */
 	if (is_in(PICKED_UP, flow->state) && (is_full_nat(flow) || flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)))
 		return is_expiry_paused(settings, jiffies()) ? REASON_FLOW_PENDING : REASON_CONNECTION_UNKNOWN;
@@ -128,10 +119,8 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 }
 
 /*
- * Whether a packet proves that the client's address is not forged. If so, marks the address as verified.
- *
- * To ask for proof, Weir answers a SYN with an ACK that carries a secret number (flow/syn_challenge.h). A real client
- * returns the number in an RST.
+ * Whether this packet is a valid answer to a SYN challenge (flow/syn_challenge.h). If so, marks the client's address as
+ * verified.
  */
 __noinline bool mode_accepts_proof(hook_context *context, struct packet *packet)
 {
@@ -143,8 +132,8 @@ __noinline bool mode_accepts_proof(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether this flow's SYN is resent to another target if the first target refuses it. Always false for an SNI-routed
- * (spliced) flow, because the SNI handshake proxy does its own retries.
+ * Whether to try another target if the first one refuses the connection. SNI routing does its own retries, so its flows
+ * are excluded.
  */
 static __always_inline bool mode_may_repeat_syn(const struct flow *flow)
 {
@@ -169,7 +158,7 @@ static __always_inline int mode_reserve_source(hook_context *context, struct scr
 	return port_allocate(scratch, tcp ? bpf_ntohl(tcp->seq) : 0, settings);
 }
 
-/* Gives a full NAT flow a source port, without checking that the port is free. The port is 0 if none was found. */
+/* Picks a candidate NAT source port, or 0 on failure. The caller must check that the port is free. */
 static __always_inline void mode_guess_source(struct flow_entry *entry, const struct settings *settings)
 {
 	entry->flow.source_port = bpf_htons(first_source_port(&entry->flow, settings));
@@ -193,11 +182,8 @@ static __always_inline bool mode_header_is_pending(const struct flow *flow)
 }
 
 /*
- * Whether the client's packets must pass the checks in mode/proxy_guard.h. This is the case once the flow's PROXY
- * header has been delivered.
- *
- * Weir sends only one header per flow. Without the checks, a client could open a second connection through the same
- * flow, and supply a forged header of its own.
+ * Whether to guard this flow against forged PROXY headers (mode/proxy_guard.h). Guarding starts once the real header is
+ * delivered.
  */
 static __always_inline bool mode_is_guarded(const struct flow *flow)
 {
@@ -205,13 +191,8 @@ static __always_inline bool mode_is_guarded(const struct flow *flow)
 }
 
 /*
- * Whether to block a client's packet and probe the target first. This applies to confirmed flows that use the PROXY
- * protocol, including closing ones.
- *
- * Weir sends a PROXY header only once per flow. If the target has since closed its socket, it could mistake the packet
- * for the final ACK of a SYN cookie handshake, and open a new connection. That connection would get no header from
- * Weir, so the client could forge one. The probe therefore checks that the original socket is still open. See
- * mode/proxy_guard.h.
+ * Whether Weir must check that the target's socket is still open before it forwards the client's data. This prevents
+ * forged PROXY headers; see mode/proxy_guard.h.
  */
 static __always_inline bool mode_confirmed_needs_probe(hook_context *context, struct packet *packet, struct flow *flow)
 {
@@ -219,11 +200,8 @@ static __always_inline bool mode_confirmed_needs_probe(hook_context *context, st
 }
 
 /*
- * Whether to send the target a probe in place of the client's packet. Call this only for half-open or replicated flows.
- *
- * A probe is needed if the flow uses the PROXY protocol and the target may have closed its socket. The client's packet
- * could then open a new connection there, with a forged PROXY header. The probe safely tests whether the socket still
- * exists; see mode/proxy_guard.h.
+ * Whether Weir must first check that the target's socket is still open. This prevents forged PROXY headers; see
+ * mode/proxy_guard.h. For half-open or replicated flows only.
  */
 static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, struct scratch *scratch)
 {
@@ -244,10 +222,7 @@ static __always_inline bool mode_holds_segments(const struct flow *flow)
 	return header_is_pending(flow) && (flow->answered & (ANSWERED_HEADER | ANSWERED_DELIVERED)) == ANSWERED_HEADER;
 }
 
-/*
- * Whether a new connection from the same client port must get a new flow record instead of reusing this one. This is
- * the case if the flow has a translated source port (full NAT) or a PROXY header.
- */
+/* Whether this flow record can serve only one connection. */
 static __always_inline bool mode_is_single_use(const struct flow *flow)
 {
 	return flow->mode & (MODE_FULL_NAT | MODE_PROXY);
@@ -261,10 +236,7 @@ static __always_inline bool mode_reopens(const struct flow *flow, const struct s
 	       (service && service->flags & (SERVICE_FULL_NAT | SERVICE_PROXY_V1 | SERVICE_PROXY_V2));
 }
 
-/*
- * Whether a packet that would open a flow is only a retransmission. "opened" is the existing half-open flow, and "flow"
- * is the flow that the packet would open.
- */
+/* Whether the new flow is just a duplicate of the existing one ("opened"). */
 static __always_inline bool mode_repeats(const struct flow *opened, const struct flow *flow)
 {
 	if (flow->protocol == IPPROTO_UDP)
@@ -273,12 +245,7 @@ static __always_inline bool mode_repeats(const struct flow *opened, const struct
 	       (!(flow->mode & MODE_PROXY) || first_sequence(opened) == first_sequence(flow));
 }
 
-/*
- * Whether to drop a client's packet because it could end up in another client's connection.
- *
- * Full NAT reuses source ports. Until the target has sent its SYN-ACK, it may still have an old connection open for
- * this flow's source port. The target could then accept the packet as part of that old connection.
- */
+/* Whether this packet could end up in an older connection that used the same NAT port. If so, it must be dropped. */
 static __always_inline bool mode_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {
 	return !mode_proxies_handshake(flow) && full_nat_may_reach_earlier(packet, flow);
@@ -311,8 +278,8 @@ static __always_inline bool mode_reply_changes_state(const struct packet *packet
 }
 
 /*
- * Updates a half-open flow for a packet from its target, and returns whether the flow is now established. The packet
- * must have passed the reverse path check.
+ * Handles a reply on a half-open flow. Returns true if the flow is now established. The caller must do the reverse path
+ * check first.
  */
 static __always_inline bool mode_reply_confirms(hook_context *context, const struct packet *packet,
 						struct flow_entry *entry, const struct settings *settings)
@@ -324,11 +291,9 @@ static __always_inline bool mode_reply_confirms(hook_context *context, const str
 }
 
 /*
- * Whether a target's packet acknowledges the client's FIN. Weir uses this to detect that a connection has closed, so
- * that a new SYN may replace its flow.
+ * Detects the target's ACK of the client's FIN. After that ACK, a new SYN may replace the flow.
  *
- * Always returns false for an SNI-routed (spliced) flow, because a SYN alone must never replace such a flow. The client
- * must complete a new handshake first.
+ * SNI-routed flows are excluded, because only a full handshake may replace them.
  */
 static __always_inline bool mode_acknowledges_fin(hook_context *context, const struct packet *packet,
 						  const struct flow *flow)

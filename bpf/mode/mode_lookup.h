@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/*
- * The mode-dependent functions that build a packet's lookup key, and that decide which packets go to the SYN proxy
- * (weir_hello). See mode.h for an overview.
- */
+/* Flow lookup for each forwarding mode. See mode.h for an overview. */
 #ifndef WEIR_MODE_MODE_LOOKUP_H
 #define WEIR_MODE_MODE_LOOKUP_H
 
@@ -62,8 +59,8 @@ static __always_inline bool mode_proxies_listener(const struct service *service)
 }
 
 /*
- * Whether a packet for this listener must go to the SYN proxy (the program weir_hello). The SYN proxy only sets up
- * connections, so the caller must first rule out that the packet belongs to an established one.
+ * Whether to pass a packet for this listener to the SYN proxy. Call this only if the packet matches no established
+ * flow.
  */
 static __always_inline bool mode_hands_over_listener(const struct service *service)
 {

@@ -58,10 +58,8 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 }
 
 /*
- * Returns the sum of the fields that mode_rewrite() read from a flow without a lock.
- *
- * Pass the sum to flow_is_unchanged(). The data dependency acts as a read barrier: the CPU must read all the fields
- * before it checks that the flow's record was not reused.
+ * Returns a dummy value that depends on the fields copied from the flow. Passing it to flow_is_unchanged() forces the
+ * CPU to finish the copy before that check.
  */
 static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {
@@ -166,10 +164,8 @@ static __always_inline bool mode_apply(hook_context *context, struct scratch *sc
 /* The following functions are for ICMP errors. */
 
 /*
- * Fills in scratch->rewrite for an ICMP error about the flow in scratch->entry.
- *
- * In state FLOW_SYN_SENT, the packet that the error quotes is the SYN. With the PROXY protocol, Weir shifted that SYN's
- * sequence number to make room for the PROXY header, so the rewrite must undo the shift.
+ * Prepares the translation of an ICMP error. Weir lowers a SYN's sequence number to make room for the PROXY header. An
+ * error about that SYN must show the original number.
  */
 static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum direction direction)
 {
@@ -179,11 +175,8 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
 }
 
 /*
- * Whether Weir may send an ICMP error that reports this path MTU.
- *
- * In full NAT, a target sees many clients under one source address. A small MTU reported for one client would affect
- * them all. So Weir reports no MTU below SHARED_MTU_MIN to such a target. Flows that are translated between IPv4 and
- * IPv6 skip this check, because IPv6 already has a minimum MTU.
+ * Whether Weir may report this MTU in an ICMP error. In full NAT, clients share a source address, so one client's tiny
+ * MTU would affect them all.
  */
 static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
 {
@@ -208,10 +201,7 @@ static __always_inline __u32 mode_translate_quote(hook_context *context, const s
 	       header_shift_quote(context, quote, rewrite);
 }
 
-/*
- * Adapts a flow's NAT changes ("rewrite") so that they can be applied to the outer IP header of an ICMP error about
- * that flow.
- */
+/* Prepares NAT for the outer IP header of an ICMP error. */
 static __always_inline void mode_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet,
 					      const struct quote *quote)
 {

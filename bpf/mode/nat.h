@@ -12,11 +12,8 @@
 #include "packet/rewrite.h"
 
 /*
- * Whether NAT can work between this client and this target. Replies must pass through the data path, which
- * fails in two cases:
- *
- * - The client has a loopback address, but the target does not.
- * - Both have the same non-loopback address, so the target would deliver the replies to itself.
+ * Whether NAT can work between this client and this target. For example, a remote target cannot reply to a client at
+ * 127.0.0.1.
  */
 static __always_inline bool nat_can_answer(const struct target *target, const __be32 *client)
 {
@@ -62,12 +59,7 @@ static __always_inline void nat_icmp_rewrite(struct rewrite *rewrite, const stru
 	rewrite->source.address_delta = 0;
 }
 
-/*
- * Remembers a client's FIN that arrives before its flow is established. Returns whether the packet is such a FIN.
- *
- * When Weir first sees a connection mid-stream, the flow starts out half open (PICKED_UP). The client may close during
- * that time. Without a record of the FIN, the flow would later be established as if the client had never closed.
- */
+/* Records a client's FIN on a flow that is not established yet. Returns true if a FIN was recorded. */
 static __always_inline bool nat_note_early_fin(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry)
 {
@@ -79,15 +71,10 @@ static __always_inline bool nat_note_early_fin(hook_context *context, const stru
 }
 
 /*
- * Handles a client's packet on a half-open flow. Returns true if the flow may now become established:
+ * Handles a client's packet on a half-open flow. Returns true if the flow may now become established. UDP needs a
+ * second packet, which keeps out floods from random addresses.
  *
- * - A TCP flow qualifies when the client acknowledges the target's SYN-ACK.
- * - A UDP flow qualifies if the target has replied, or if the flow is at least a second old. Either way it takes
- *   a second packet from the client, so one-off queries and floods from random addresses never qualify.
- * - A flow in state FLOW_GUEST qualified earlier, but the table was full at the time.
- *
- * If the packet is an RST during the handshake, this function removes the flow. That is safe even if the RST is
- * forged, because the real client recreates the flow by retransmitting its SYN.
+ * An RST during the handshake removes the flow. If the RST was forged, the client recovers by resending its SYN.
  */
 static __always_inline bool nat_request_confirms(hook_context *context, const struct packet *packet,
 						 struct flow_entry *entry, const struct settings *settings)
@@ -144,12 +131,7 @@ static __always_inline void note_syn_ack(hook_context *context, const struct pac
 	record_write(entry, HALF_OPEN);
 }
 
-/*
- * Updates a half-open flow when the target replies. Returns whether the flow can now become established.
- *
- * For TCP, a data segment or a plain ACK is enough. Such a reply shows that the target has the connection, even if this
- * node missed the handshake.
- */
+/* Handles the target's reply on a half-open flow. Returns true if the flow may now become established. */
 static __always_inline bool nat_reply_confirms(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry, const struct settings *settings)
 {

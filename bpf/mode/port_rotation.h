@@ -24,10 +24,8 @@
 #include "select/load.h"
 
 /*
- * Returns the NAT source port at this offset in the port range, in host byte order; 0 if it is out of range.
- *
- * Cluster nodes may divide the ports among themselves, for example into even and odd ports. If the port at this offset
- * belongs to another node, a nearby port of this node is returned instead.
+ * Returns the nth NAT source port in host byte order, or 0 if there is none. If another node owns that port, returns
+ * one of ours nearby.
  */
 static __always_inline __u32 source_port_at(__u32 offset, const struct settings *settings)
 {
@@ -52,14 +50,7 @@ static __always_inline __u32 covering_mask(__u32 number)
 	return number | number >> 8;
 }
 
-/*
- * Maps "number" to its place in a pseudorandom permutation of the range 0 to "last". No two inputs give the same
- * result.
- *
- * A reversible hash does the shuffling, but it needs a range whose size is a power of two. So each round hashes only
- * the lower part of the range, 0 to "mask". The round then reverses the whole range, so that the next round hashes the
- * numbers that were left out.
- */
+/* A pseudorandom permutation of the range 0 to "last", keyed by "secret". */
 static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 {
 	const __u32 mask = covering_mask(last + 1) >> 1;

@@ -42,10 +42,7 @@
 #define TARGET_COOKIE_SECONDS 125 /* Linux's maximum SYN cookie lifetime (120 s), plus a margin */
 #define FIN_WAIT_SECONDS 55 /* a target keeps its socket at least this long after its FIN (Linux's default is 60 s) */
 
-/*
- * After taking over a flow, a node probes the target to check that the connection still exists. The node waits at most
- * 1 / GUARD_TIMEOUT_DIVISOR seconds for the answer, which may be routed to another node and never arrive here.
- */
+/* Wait at most 1/10 s for the target to answer a probe. The answer may go to another node. */
 #define GUARD_TIMEOUT_DIVISOR 10
 
 /*
@@ -67,21 +64,12 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 /* Whether the target may already have closed its socket for this connection, judging by the FINs seen so far. */
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
-	/*
-	 * A target may close its socket FIN_WAIT_SECONDS after it sends a FIN. In the state FLOW_GUEST_CLOSING, the
-	 * target has sent a FIN, but Weir has not recorded when. To be safe, count those seconds from the start of the
-	 * flow.
-	 */
+	/* In this state we don't know when the target sent its FIN, so assume the worst: at the start of the flow. */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
-	/*
-	 * If both ends have sent a FIN, the target's socket may be gone in three cases:
-	 * - The target has acknowledged the client's FIN (FLOW_CLOSED_BY_TARGET).
-	 * - Weir is unable to recognize that ACK, and so may have missed it (no GUARD_FIN_TRUSTED).
-	 * - The client has sent a new SYN, which ends the target's TIME-WAIT (FLOW_REOPENING).
-	 */
+	/* Both ends have sent a FIN. Block further data if the target's socket may be gone. */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
 	    (!(flow->answered & GUARD_FIN_TRUSTED) || flow->flags & (FLOW_CLOSED_BY_TARGET | FLOW_REOPENING)))
 		return true;
@@ -108,12 +96,7 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 			     age_seconds(flow, settings));
 }
 
-/*
- * Handles a client's FIN. Weir will later watch for the target's ACK of this FIN, but cannot always tell which ACK
- * number to expect. The flag GUARD_FIN_TRUSTED records whether it can.
- *
- * Set FLOW_FIN_CLIENT only after this call, or the first FIN will be mistaken for a retransmission.
- */
+/* Handles a client's FIN. Call this before setting FLOW_FIN_CLIENT, or the FIN will look like a retransmission. */
 static __always_inline void guard_note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
 {
 	const struct tcphdr *tcp = tcp_header(context, packet);
@@ -121,9 +104,8 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
-		 * This is the client's first FIN. If the target closed first, it keeps its socket in TIME-WAIT, which
-		 * is safe. Otherwise Weir must watch for the target's ACK of this FIN, and needs the FIN's sequence
-		 * number to recognize it.
+		 * Trust the first FIN if we know its sequence number. If the target has already closed, we do not need
+		 * the number.
 		 */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
@@ -155,13 +137,8 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 }
 
 /*
- * Whether this node is still waiting for the target to answer a TCP probe. The first call starts the timeout.
- *
- * Before this node takes over a PROXY protocol flow from a peer, it probes whether the target still has the connection.
- * A target that has closed it could mistake the client's next ACK for the end of a SYN cookie handshake. That would
- * open a new connection without Weir's PROXY header.
- *
- * Old flows need no probe, because their SYN cookie has expired.
+ * Before taking over a peer's flow, this node asks the target whether the connection still exists. Returns true while
+ * waiting for the answer. The first call starts the timeout.
  */
 static __always_inline bool shadow_awaits_reply(struct flow_entry *entry, const struct settings *settings)
 {
@@ -172,9 +149,8 @@ static __always_inline bool shadow_awaits_reply(struct flow_entry *entry, const 
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Record that the probe was sent. Any nonzero value would do for that, but may_be_closed() later reads this
-	 * field as the time of the target's FIN (GUARD_FIN_AGE). This node does not know that time. To be safe, store
-	 * 1, which means the earliest possible time.
+	 * Nonzero means "probe sent". This field later doubles as the time of the target's FIN, for which 1 is the most
+	 * cautious guess.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();
@@ -183,14 +159,8 @@ static __always_inline bool shadow_awaits_reply(struct flow_entry *entry, const 
 }
 
 /*
- * Whether to block a client's packet because it could open a new connection at the target. That connection would lack
- * Weir's PROXY header, so the client could send a forged header.
- *
- * This function handles two kinds of flow in scratch->entry: replicas of a peer's flows, and guests. A guest is a
- * working connection that keeps its half-open record because the flow table was full.
- *
- * The decision depends on whether the client has sent a FIN or RST. No other code records that for a guest, so this
- * function does.
+ * Guards replicated and half-open flows against forged PROXY headers. Returns true if the client's packet must be
+ * blocked.
  */
 __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch)
 {

@@ -24,10 +24,7 @@ static __always_inline bool header_is_pending(const struct flow *flow)
 	return flow->mode & MODE_PROXY && is_in(IN_HANDSHAKE, flow->state);
 }
 
-/*
- * Returns the sequence number of the client's first data byte. It is stored temporarily in flow.recent_totals, and is
- * valid only until the PROXY header is acknowledged.
- */
+/* Returns the sequence number of the client's first data byte. Valid only while the PROXY header is pending. */
 static __always_inline __u32 first_sequence(const struct flow *flow)
 {
 	return flow->recent_totals >> 32;
@@ -56,12 +53,7 @@ static __always_inline bool acknowledges_header(const struct flow *flow, __u32 a
 	       (flow->answered & ANSWERED_HEADER && (__s32)(acknowledgment - first_sequence(flow)) >= 0);
 }
 
-/*
- * Makes room for the PROXY header in the TCP sequence space, during the handshake. Returns the checksum delta.
- *
- * Towards the target, the client's sequence number is lowered by the header's length. In replies, the acknowledgment
- * number is raised by the same amount, so that the client notices nothing.
- */
+/* Shifts a handshake packet's sequence numbers to make room for the PROXY header. Returns the checksum delta. */
 static __always_inline __u32 header_shift_packet(hook_context *context, const struct packet *packet,
 						 const struct rewrite *rewrite)
 {
@@ -74,11 +66,7 @@ static __always_inline __u32 header_shift_packet(hook_context *context, const st
 	return tcp->ack ? sequence_add(&tcp->ack_seq, rewrite->header_shift) : 0;
 }
 
-/*
- * Restores the original sequence number in an ICMP error that quotes the client's SYN. Weir had lowered the number to
- * make room for the PROXY header, and the client would ignore an error with the wrong number. Returns the checksum
- * delta.
- */
+/* Restores the client's original sequence number inside an ICMP error. Returns the checksum delta. */
 static __always_inline __u32 header_shift_quote(hook_context *context, const struct quote *quote,
 						const struct rewrite *rewrite)
 {

@@ -23,21 +23,15 @@
 #include "select/listener.h"
 
 /*
- * The maximum number of source ports to try for a new flow.
- *
- * Many tries may be needed, because a busy target can have most ports in TIME-WAIT. On such a port, the target accepts
- * a SYN only if its sequence number is above the old connection's. A client's random sequence number passes that test
- * at most half the time.
+ * The maximum number of source ports to try for a new flow. It is high because a busy target can have most ports in
+ * TIME-WAIT.
  */
 #define PORT_TRIES 64
-#define FRESH_TRIES 8 /* after this many tries without an unused port, a recently used port is accepted */
+#define FRESH_TRIES 8 /* after this many tries, settle for a recently used port */
 #define FLOOD_SAMPLE 16 /* assume a SYN flood if this many of the tried ports belong to half-open flows */
 #define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* the ports to try per NAT source address */
 #define RESERVE_TRIES 4
-/*
- * How long an idle half-open flow's NAT source port is protected. During this time, a new client can take the port only
- * by proving that its own address is not forged (flow/syn_challenge.h). Afterwards, any new client can.
- */
+/* After this much idle time, a half-open flow can lose its source port to any new client. */
 #define HANDSHAKE_SECONDS 2
 
 /* A return value: the client gets no source port until it passes a SYN challenge (see flow/syn_challenge.h). */
@@ -51,20 +45,20 @@ enum port_cost {
 	PORT_FRESH,
 	PORT_CLOSED, /* the port belongs to a closed connection whose flow has not expired yet */
 	/*
-	 * The target has the port in TIME-WAIT, and would reject a SYN whose TCP timestamp is too old. So the new
-	 * connection must do without timestamps.
+	 * The port is in TIME-WAIT. Reusing it means disabling TCP timestamps, or the target might reject the SYN as
+	 * old.
 	 */
 	PORT_TIME_WAIT,
 	/* The target's TIME-WAIT socket may reject the SYN, so the client may have to retransmit it. */
 	PORT_MAY_COLLIDE,
 	PORT_SILENT, /* the port belongs to a connection that has timed out or was reset by its client */
-	PORT_HALF_OPEN, /* a half-open flow holds the port; it may be evicted, as its SYN could be forged */
+	PORT_HALF_OPEN, /* the port belongs to a half-open flow, which can be evicted */
 	PORT_BUSY,
 };
 
 /*
- * Marks the flow's source port as being in TIME-WAIT at the target. Also stores the high bits of the last sequence
- * number, to decide later whether a new SYN can reuse the port.
+ * Remembers when a connection ended, and its last sequence number. Both help to decide whether its source port can be
+ * reused.
  */
 __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 {
@@ -85,11 +79,8 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 }
 
 /*
- * Returns the cost of reusing a source port. The port's previous connection may still be in TIME-WAIT on the target.
- * The new SYN then needs a higher sequence number than that connection reached.
- *
- * "slot" records only the top 5 bits of the old sequence number, so the comparison is in steps of 128 MiB. One step
- * ahead is not enough, because the old connection may have sent more data after its number was recorded.
+ * Rates a source port that may still be in TIME-WAIT on the target. The new SYN needs a higher sequence number than the
+ * old connection. The stored number is approximate, so we add a margin.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
@@ -111,10 +102,7 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 		return idle > settings->hz / 4 ? PORT_CLOSED : PORT_BUSY; /* wait 250 ms for the last ACK */
 	case FLOW_SILENT:
 		return PORT_SILENT;
-	/*
-	 * A client's RST may be forged, so it does not free the port at once. Reuse the port only if the connection
-	 * then stays silent for 2 s.
-	 */
+	/* An RST may be forged, so wait for 2 s of silence before reusing the port. */
 	case FLOW_ESTABLISHED:
 		return flags_of(word) & FLOW_RESET && idle > 2 * settings->hz ? PORT_SILENT : PORT_BUSY;
 	case FLOW_GUEST:
@@ -127,11 +115,8 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 }
 
 /*
- * Whether NAT must avoid a candidate source port that a listener also uses. Replies to such a port could be mistaken
- * for client packets.
- *
- * Normally the port is avoided on every NAT source address. But for listeners with a port range, that rule could leave
- * too few ports. So if the port may be part of a range, it is avoided only on the listener's own VIP.
+ * Whether replies to this NAT source port could be mistaken for requests to a listener. Call this only for a port that
+ * some listener uses.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -207,14 +192,8 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 }
 
 /*
- * Picks a NAT source port from the results of a search.
- *
- * The default is choice->cheapest, the port whose reuse does the least harm (see enum port_cost). If even that
- * port could harm a connection, the alternative is choice->oldest, the port of the half-open flow that has been
- * idle the longest. Weir sacrifices this half-open flow in three cases:
- * - There is a SYN flood, so the flow is probably forged.
- * - The flow has been idle for more than HANDSHAKE_SECONDS, so it is probably dead.
- * - The default port would evict a half-open flow anyway.
+ * Picks the source port whose reuse does the least harm. If no port is harmless, prefers to evict a half-open flow that
+ * is probably forged or dead.
  */
 static __always_inline const struct port_offer *best_offer(const struct port_choice *choice,
 							   const struct settings *settings)
@@ -252,11 +231,8 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the flow's NAT source address equals its VIP.
- *
- * flow.source can represent such an address in two ways: as SOURCE_VIP, or as an index into the map "sources". Lookups
- * do not know that both mean the same address, so all nodes must use the same form. The caller must therefore set
- * flow.source to SOURCE_VIP if this function returns true.
+ * Whether the flow's NAT source address is its VIP. If so, the caller must set flow.source to SOURCE_VIP, or lookups
+ * will miss the flow.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {
@@ -279,10 +255,8 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 }
 
 /*
- * Packs the flow's target and the current jiffy into one number.
- *
- * port_choose() stores this number when it finds that a SYN flood has used up the target's NAT source ports. For the
- * rest of that jiffy, unverified clients get a SYN challenge at once, without another search for a free port.
+ * Packs the target and the current jiffy into one number. port_choose() uses it to remember, for one jiffy, that the
+ * target is flooded.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {
@@ -290,10 +264,8 @@ static __always_inline __u32 flood_mark(const struct flow *flow)
 }
 
 /*
- * Tries once to reserve a NAT source address and port for the flow in scratch->entry.
- *
- * On success, returns the port's position in the port index. Returns NEEDS_PROOF if the client must first pass a SYN
- * challenge, and NO_SLOT if no port could be reserved.
+ * Tries once to reserve a NAT source address and port. Returns the reserved slot, NO_SLOT on failure, or NEEDS_PROOF if
+ * the client must first pass a SYN challenge.
  */
 __noinline int port_choose(struct scratch *scratch)
 {
@@ -376,8 +348,8 @@ static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence
 }
 
 /*
- * Reserves the NAT source port of a flow that was copied from a peer, or from the old table during an upgrade. Returns
- * false if another flow holds the port and cannot be evicted, or if no slot of the port index is available.
+ * A flow copied from a peer or during an upgrade already has a NAT source port. Reserves that port here, and returns
+ * true on success.
  */
 static __always_inline bool port_adopt(struct flow_entry *entry, const struct settings *settings)
 {

@@ -29,10 +29,7 @@ static __always_inline bool is_spliced(const struct flow *flow)
 	return flow->mode & MODE_SPLICED;
 }
 
-/*
- * Marks a new flow as spliced (SYN-proxied). Its sequence offset and window scales are set later, from the target's
- * SYN-ACK.
- */
+/* Marks a new flow as spliced: Weir does separate handshakes with the client and the target. */
 static __always_inline void splice_begin(struct flow *flow)
 {
 	flow->mode |= MODE_SPLICED;
@@ -47,18 +44,15 @@ static __always_inline __u8 splice_scales(__u32 client, __u32 target)
 	return target == NO_SCALE ? client << 4 | 1 : target + 1;
 }
 
-/*
- * Whether the SYN proxy is still connecting this flow to its target. That lasts until the target acknowledges the
- * client's first bytes, which the SYN proxy has buffered.
- */
+/* Whether the SYN proxy is still connecting this flow to its target. */
 static __always_inline bool is_binding(const struct flow *flow)
 {
 	return is_spliced(flow) && is_in(IN_HANDSHAKE, flow->state);
 }
 
 /*
- * Whether a packet is part of the SYN proxy's handshake with the client or with the target. balance() must ignore such
- * packets, because only the SYN proxy (the program weir_hello) may handle them.
+ * The SYN proxy (weir_hello) handles its own handshakes. Returns true for their packets, so that the caller can skip
+ * them.
  */
 static __always_inline bool splice_ignores(const struct packet *packet, const struct flow *flow,
 					   enum direction direction)
@@ -78,8 +72,8 @@ static __always_inline __u32 sequence_add(__be32 *number, __u32 offset)
 }
 
 /*
- * Translates the ACK number of a client's segment, or the sequence number of a target's segment. Also rescales the
- * window, rounding down so that the receiver's buffer cannot overflow. TCP options are not changed.
+ * Adjusts the fixed TCP header, because the client and the target see different sequence numbers and window scales.
+ * Returns the checksum delta.
  */
 static __always_inline __u32 splice_header(struct tcphdr *tcp, const struct rewrite *rewrite, bool forward)
 {
@@ -140,8 +134,8 @@ __noinline int splice_packet(hook_context *context, struct packet *packet, struc
 }
 
 /*
- * Restores the target's real sequence number in the TCP header that an ICMP error quotes. The target would ignore an
- * error with the translated number (RFC 5927 section 4.1). Returns the checksum delta.
+ * Translates the TCP sequence number inside an ICMP error, so that the target accepts the error (RFC 5927 section 4.1).
+ * Returns the checksum delta.
  */
 static __always_inline __u32 splice_quote(hook_context *context, const struct quote *quote,
 					  const struct rewrite *rewrite)

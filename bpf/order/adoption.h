@@ -9,10 +9,8 @@
 #include "order/entry.h"
 
 /*
- * An upgrade copies flows from the old flow table to the new one. This function refreshes such a copy with the
- * original's idle time, flags and state.
- *
- * If the original has ended, the copy ends too. No close event is sent, because it would be a duplicate.
+ * During an upgrade, a flow can still change in the old table after it was copied. This applies those changes to the
+ * copy.
  */
 static __always_inline void merge_earlier(const struct flow_order *order, __u32 id, struct flow *flow,
 					  const struct flow_entry *entry)
@@ -69,11 +67,7 @@ __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 	if (is_in(HALF_OPEN, order->state) || age + settings->hz < order->age)
 		return true;
 	if (!has_same_translation(flow, &entry->flow)) {
-		/*
-		 * The two flow tables hold different connections from the same client port, so keep the younger one.
-		 * "age" is the age in the new table, and order->age is the age in the old table. In a tie, the old
-		 * table wins only if its connection is established.
-		 */
+		/* These are two different connections, so keep the younger one. */
 		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
 			return true;
 	} else if (age <= order->age + settings->hz) {
@@ -116,12 +110,7 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.answered = order->answered;
 	entry->flow.owner = 0;
 	entry->flow.target = index;
-	/*
-	 * "acknowledgment" is part of a union, which UDP flows use for other values. An older Weir version may not
-	 * have set those values, so initialize them instead of copying:
-	 * - A half-open UDP flow gets udp_timeout = 0, which selects the global timeout.
-	 * - Any other UDP flow gets target_checked = now.
-	 */
+	/* UDP flows use this field for other purposes. An older Weir may have left it unset, so use a default. */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :
 								      entry->flow.seen;

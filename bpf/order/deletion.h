@@ -17,10 +17,8 @@ static __always_inline enum order_result order_end(const struct flow_entry *entr
 }
 
 /*
- * Deletes a connection that a peer owns and that this node has a replica of. Later packets of the connection must get
- * an RST. So the replica is not removed, but turned into a local flow marked FLOW_DELETED.
- *
- * Returns false if there is no room for another local flow, or if the replica or its target is gone.
+ * Deletes a connection that a peer owns. A tombstone stays in the table, so that later packets get an RST. Returns true
+ * on success.
  */
 static __always_inline bool delete_shadow(struct flow_entry *shadow, const struct settings *settings)
 {
@@ -36,10 +34,7 @@ static __always_inline bool delete_shadow(struct flow_entry *shadow, const struc
 	return true;
 }
 
-/*
- * Whether a peer has reset a connection as idle while it is still active on this node. This can happen if the traffic
- * moves to this node during a network partition. The peer does not learn of the move, and just sees the packets stop.
- */
+/* Whether a connection looks idle to a peer but is active here. This can happen after a network partition. */
 static __always_inline bool is_idle_only_on_peer(const struct flow_order *order, const struct flow *flow,
 						 const struct settings *settings)
 {
@@ -48,11 +43,8 @@ static __always_inline bool is_idle_only_on_peer(const struct flow_order *order,
 }
 
 /*
- * Marks a TCP connection as deleted on this node, after a peer has deleted it.
- *
- * The client and the target must now get RSTs, which need valid sequence numbers. To obtain these numbers, the peer
- * sends keepalive probes to both ends. If this node holds the VIP, the replies arrive here instead of at the peer. The
- * mark makes this node answer them with RSTs.
+ * Marks a TCP connection as deleted because a peer has deleted it. Its packets may still arrive here, and this node
+ * must answer them with RSTs.
  */
 __noinline enum order_result order_delete(struct flow_order *order, struct scratch *scratch)
 {

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/*
- * Helpers for user space commands that act on one flow (struct flow_order). They convert a command to a struct
- * flow_entry, and compare it with stored flows.
- */
+/* Converts commands from user space into flow table entries. */
 #ifndef WEIR_ORDER_ENTRY_H
 #define WEIR_ORDER_ENTRY_H
 
@@ -57,40 +54,22 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 }
 
 /*
- * Whether Weir has given the flow a random NAT source port or a random TCP sequence offset. These values help
- * is_same_connection() to tell apart successive connections from one client port.
- *
- * Only SYN-proxied flows have a sequence offset. The code recognizes them by a nonzero flow->scales.
+ * Whether Weir chose a random value that helps to identify this connection. Full NAT chooses a source port. The SYN
+ * proxy, which sets flow->scales, chooses a sequence offset.
  */
 static __always_inline bool has_random_translation(const struct flow *flow)
 {
 	return flow->source_port || flow->scales;
 }
 
-/*
- * The longest expected delay of a flow report from a peer. The value allows for an overloaded peer.
- *
- * A report contains the flow's age, which is out of date when the report arrives. Comparisons of flow ages therefore
- * use this delay as their tolerance.
- */
+/* The longest time that a peer's report should take to arrive, even under overload. */
 #define MAX_REPORT_DELAY_SECONDS 5
 
 /*
- * A peer has reported a FIN or RST. Returns whether the report is about this flow. It could also be about an
- * earlier connection from the same client port, so we compare the ages: the reported connection must not be
- * older than this flow, apart from a margin for replication delays.
+ * Whether a peer's report of a FIN or RST applies to this flow. If the reported connection is older, it was an earlier
+ * one from the same port.
  *
- * The margin is normally only 0.5 s, so a valid report is sometimes rejected. That does little harm, because Weir's
- * keepalive probes later detect that the connection has closed.
- *
- * Two kinds of flow cannot rely on those probes, so their margin is MAX_REPORT_DELAY_SECONDS:
- *
- * 1. Direct server return flows taken over from a peer.
- *    Why probes fail: Weir cannot send them to the target.
- *    Why the margin is safe: Weir keeps forwarding such a flow even if it is wrongly marked as closed.
- * 2. Flows with a random NAT source port or sequence offset.
- *    Why probes fail: in full NAT with BGP, the target's answer is routed to the peer.
- *    Why the margin is safe: a report must match the random value, which an earlier connection's rarely does.
+ * The margin allows for replication delay. It is wider for flows whose close cannot be detected by keepalive probes.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)

@@ -23,23 +23,14 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 	flow_change(id, flow_word(&entry->flow), event, entry->flow.flags);
 }
 
-/*
- * Whether this node's flow is no older than the flow that a peer reports in "order". The reported age is out of date
- * when it arrives, so the comparison has a tolerance of MAX_REPORT_DELAY_SECONDS.
- */
+/* Whether our flow is at most MAX_REPORT_DELAY_SECONDS older than the peer's flow. */
 static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
 					    const struct flow_entry *entry, const struct settings *settings)
 {
 	return elapsed(flow->created, entry->flow.seen) <= order->age + MAX_REPORT_DELAY_SECONDS * settings->hz;
 }
 
-/*
- * Whether a peer has taken over a direct server return connection without knowing that the client has closed it. If so,
- * this node must keep its flow until it has told the peer about the client's FIN or RST.
- *
- * The other modes do not need this check. In plain NAT, the peer discovers the close by sending the target a keepalive
- * probe. Probes are unreliable in full NAT, so that mode has its own checks: is_peer_current() and is_closing_here().
- */
+/* Whether we saw the client close a DSR connection that the peer still considers open. */
 static __always_inline bool peer_missed_close(const struct flow_order *order, const struct flow *flow,
 					      const struct flow_entry *entry, const struct settings *settings)
 {
@@ -48,11 +39,8 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 }
 
 /*
- * Whether a peer's replica is outdated: it shows a full NAT connection as open, but this node has seen the connection
- * close.
- *
- * This node must keep its own record of the connection until the peer learns of the close. So the caller must discard
- * the replica. Storing it would evict this node's record, because both use the same NAT port.
+ * Whether we have already seen this full NAT connection close. If so, the caller must ignore the peer's report that it
+ * is open.
  */
 static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
 					    const struct settings *settings)
@@ -68,19 +56,10 @@ static __always_inline bool is_closing_here(const struct flow_order *order, stru
 }
 
 /*
- * Decides who owns a connection if both this node and a peer have a flow with the same addresses and ports.
- * Returns ORDER_KEPT if this node wins.
+ * Picks the owner when both this node and a peer have the same flow. Normally, the node that saw the latest packet
+ * wins. Timestamps are coarse, so this node also wins if it saw a packet in the last two seconds.
  *
- * Normally, the node that saw the latest packet wins. The timestamps are coarse, so this node also wins if it
- * saw a packet in the last two seconds.
- *
- * If the client has reused its port, the two flows are different connections. The newer connection then wins.
- *
- * If the local flow is closing, the peer wins, and the local flow is left to expire. But this node may win while the
- * peer has not learned of a close; see is_closing_here() for full NAT and peer_missed_close() for direct server return.
- *
- * If give_up is true and the peer wins, this function also ends the local flow, unless it is already closing.
- * User space gets no close event, because the connection continues on the peer.
+ * Returns ORDER_KEPT if this node wins. Otherwise ends the local flow if give_up is set.
  */
 __noinline enum order_result resolve_ownership(struct flow_order *order, struct flow_entry *entry, bool give_up)
 {
@@ -108,11 +87,8 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 }
 
 /*
- * Whether the connection that a peer reports (*order) has already ended. A peer can miss the end during a network
- * partition or a takeover.
- *
- * The evidence is a newer connection (*shadow) that another peer has reported from the same client address and port.
- * The client could reuse its port only after the older connection was over.
+ * Whether a peer reports a connection that has already ended. We know this if another peer has reported a newer
+ * connection ("shadow") from the same client port.
  */
 static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)
 {
@@ -132,7 +108,7 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	known = &scratch->shadow;
 	if (record_peek(known, DIRECTION_FORWARD, SHADOWED)) {
 		entry->id = known->id;
-		/* Update the existing replica. The write fails if a packet has just turned it into a local flow. */
+		/* We already have a copy of this connection, so try to update it in place. */
 		if (is_same_connection(known->id, entry)) {
 			entry->flow.flags |= known->flow.flags & FLOW_REOPENING;
 			if (record_write(entry, SHADOWED))
@@ -164,10 +140,7 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	return result;
 }
 
-/*
- * Looks up the replica of a peer's flow, and copies it to scratch->shadow. Returns false if there is no replica, or if
- * its owner is not order->owner.
- */
+/* Reads a replicated flow into scratch->shadow. Returns true if it exists and has the expected owner. */
 static __always_inline bool read_owned_shadow(const struct flow_order *order, struct scratch *scratch)
 {
 	return order->owner && record_peek(&scratch->shadow, DIRECTION_FORWARD, SHADOWED) &&
@@ -191,10 +164,8 @@ __noinline enum order_result order_change_owner(struct flow_order *order, struct
 }
 
 /*
- * Takes over a dead peer's flow by turning its replica into a local flow. The replica must belong to the peer
- * order->owner; 0 matches any peer's replica of the same connection.
- *
- * If the replica conflicts with an existing local flow, the local flow stays and the replica is removed.
+ * Takes over a dead peer's flow by turning its replica into a local flow. order->owner identifies the peer; 0 means any
+ * peer.
  */
 __noinline enum order_result order_claim(struct flow_order *order, struct scratch *scratch)
 {
@@ -222,11 +193,8 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * Called when the replica of a peer's flow arrives. Takes the flow over at once if this node is already forwarding the
- * connection (state PICKED_UP), because the packets got here before the replica did.
- *
- * The takeover cannot wait for the next packet as usual, because the connection may have closed already. No packet
- * would come, and the peer would count the connection as open until it times out.
+ * When traffic moves to this node, a connection's packets can arrive before the peer's copy of its flow. In that case,
+ * take ownership as soon as the copy arrives. Otherwise the peer might never learn that the connection has closed.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

@@ -25,13 +25,7 @@ static __always_inline struct check *check_find(__be16 own_port, __be16 port)
 	return bpf_map_lookup_elem(&checks, &key);
 }
 
-/*
- * Whether a packet belongs to this health check, and not to a later connection from the same source port.
- *
- * After a check closes its socket, its map entry stays for a while, to translate the last packets. Meanwhile the kernel
- * may give the port to another connection. This function recognizes that connection by the different sequence number in
- * its SYN, and returns false from then on.
- */
+/* Whether the packet belongs to this health check. Returns false once another connection has reused the source port. */
 static __always_inline bool check_owns(hook_context *context, const struct packet *packet, struct check *check)
 {
 	const struct tcphdr *tcp = tcp_header(context, packet);

@@ -98,10 +98,8 @@ __noinline bool icmp_header_to_ipv6(struct icmp_header *icmp)
 }
 
 /*
- * Converts an ICMPv6 error header to ICMPv4. Returns false if there is no equivalent error.
- *
- * A reported MTU is reduced by "overhead": the number of bytes that the packet's IP headers grew in the translation to
- * IPv6.
+ * Converts an ICMPv6 error header to ICMPv4, or returns false if it has no equivalent. Subtracts "overhead" from any
+ * reported MTU.
  */
 __noinline bool icmp_header_to_ipv4(struct icmp_header *icmp, __u32 overhead)
 {
@@ -144,8 +142,8 @@ static __always_inline bool icmp_has_valid_checksum(hook_context *context, const
 }
 
 /*
- * Rewrites the transport header that an ICMP error quotes. Returns the original length of the quoted packet's IP
- * payload, or -1 on failure.
+ * Translates the TCP or UDP header inside an ICMP error. Returns the inner packet's IP payload length, or -1 on
+ * failure.
  */
 __noinline int quoted_transport_rewrite(hook_context *context, struct scratch *scratch)
 {
@@ -170,8 +168,8 @@ __noinline int quoted_transport_rewrite(hook_context *context, struct scratch *s
 }
 
 /*
- * Builds the translated ICMP error in the per-CPU output buffer (struct answer). Returns its length, or 0 on failure.
- * The last argument is the quoted packet's original payload length, from quoted_transport_rewrite().
+ * Builds the translated ICMP error in a per-CPU buffer. Returns its length, or 0 on failure. "payload" is the inner
+ * packet's IP payload length.
  */
 __noinline int icmp_build(hook_context *context, struct scratch *scratch, struct icmp_header *icmp, __u32 payload)
 {
@@ -190,11 +188,7 @@ __noinline int icmp_build(hook_context *context, struct scratch *scratch, struct
 			QUOTED_MAX_BYTES - 1) +
 		1;
 
-	/*
-	 * Build the IP header of the packet that the ICMP error quotes, and place it after the ICMP header. That packet
-	 * travelled in the opposite direction to the error. So pass the error's own addresses to answer_ip_header(),
-	 * which swaps source and destination.
-	 */
+	/* An ICMP error quotes the packet that caused it. Rebuild that packet's IP header first. */
 	__builtin_memcpy(quoted.key.source, scratch->rewrite.source.address, sizeof(quoted.key.source));
 	__builtin_memcpy(quoted.key.destination, scratch->rewrite.destination.address, sizeof(quoted.key.destination));
 	answer_ip_header(answer, &quoted, scratch->quote.key.protocol, payload);

@@ -23,13 +23,12 @@
 
 #define QUEUE_MAX_FRAGMENTS 512 /* fragments beyond this limit are passed to the kernel */
 /*
- * No more TCP segments are queued once the queue holds this many packets. The remaining room is reserved for IP
- * fragments. The limit also bounds a segment's delay: the queue needs 13 ms to send this many packets.
+ * Stop queueing TCP segments at this queue length (13 ms of delay). The rest of the queue is reserved for IP fragments.
  */
 #define QUEUE_MAX_SEGMENTS 256
 #define FRAGMENT_TIMEOUT_DIVISOR 20 /* a fragment waits for at most 1/20 of a second */
 #define SEGMENT_TIMEOUT_DIVISOR \
-	10 /* a segment waits for at most 1/10 of a second; the client retransmits it soon after */
+	10 /* a TCP segment waits for at most 100 ms */
 
 static __always_inline struct waiting_line *fragment_queue_find(void)
 {
@@ -38,7 +37,7 @@ static __always_inline struct waiting_line *fragment_queue_find(void)
 	return bpf_map_lookup_elem(&waiting_lines, &zero);
 }
 
-/* A queued packet carries its metadata in skb->cb, at these indices. mark_sent() uses cb[0] and cb[1]. */
+/* Where a queued packet keeps its state in skb->cb. mark_sent() uses the first two words. */
 enum waiting {
 	WAITING_INTERFACE = 2, /* the incoming interface */
 	WAITING_SINCE = 3,
@@ -57,16 +56,12 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	if (!queue || !queue->interface)
 		return false;
 	/*
-	 * Reset the count of queued packets if they have been lost. Queued packets loop through a veth pair, and vanish
-	 * if, for example, the pair goes down. Each round updates queue->seen, so a second without an update means that
-	 * no packets are left.
+	 * Packets can vanish from the queue, for example when its interface goes down. So treat the queue as empty
+	 * after one second of inactivity.
 	 */
 	if (queue->fragments && elapsed(queue->seen, now) > settings->hz)
 		queue->fragments = 0;
-	/*
-	 * Update queue->seen before incrementing the count. Otherwise another CPU could see a nonzero count with an old
-	 * timestamp, and reset the count.
-	 */
+	/* Set the timestamp first, or another CPU could think that the queue is stale and reset it. */
 	if (!queue->fragments)
 		queue->seen = now;
 	/*

@@ -20,10 +20,7 @@
 #define ADJUST_ROOM_MAX 0xfff /* the limit for the bytes added by one call of bpf_skb_adjust_room() */
 #define SPLIT_MARK 0x66726167 /* the value of skb->cb[0] while a packet is being split into fragments */
 
-/*
- * The indices in skb->cb that track a packet's progress while it is being split into fragments. They start at 2,
- * because cb[0] and cb[1] mark the packet as being split.
- */
+/* Indices in skb->cb for the fragmentation state. cb[0] and cb[1] are already in use. */
 enum splitting {
 	SPLIT_SIZE = 2, /* the payload bytes of each fragment but the last */
 	SPLIT_DONE = 3, /* the payload bytes in earlier fragments */
@@ -36,11 +33,8 @@ static __always_inline bool is_being_split(const hook_context *context)
 }
 
 /*
- * Lowers the segment size (gso_size) of a TCP GSO packet, so that its segments need no fragmentation.
- *
- * No BPF helper sets gso_size directly, so this function calls bpf_skb_adjust_room() twice. The first call inserts n
- * bytes, which lowers gso_size by n as a side effect. The second call removes the bytes, but keeps the new gso_size
- * (BPF_F_ADJ_ROOM_FIXED_GSO).
+ * Lowers gso_size so that the TCP segments fit the MTU. BPF cannot set gso_size directly, so we use a side effect of
+ * bpf_skb_adjust_room().
  */
 static __always_inline bool shrink_segments(hook_context *context, const struct packet *packet, __u32 mtu)
 {
@@ -65,21 +59,12 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_SIZE] = (min_u32(mtu, ANSWER_LENGTHS) - header) & -FRAGMENT_UNIT;
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
-	/*
-	 * Disguise the packet as a fragment, because our XDP program passes fragments on to TC.
-	 *
-	 * The packet is about to be re-injected at ingress, with a mark in skb->cb that tells our TC program to split
-	 * it. In generic XDP mode, it reaches our XDP program first. XDP cannot read the mark, so without the disguise
-	 * it would process the packet as a new one.
-	 */
+	/* Make the packet look like a fragment, so that our XDP program leaves it alone when we re-inject it. */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;
 		ip->check = checksum_apply(ip->check, IPV4_MORE_FRAGMENTS);
 	}
-	/*
-	 * Decrement the TTL to limit loops. If another TC program erased our mark in skb->cb, the packet would look new
-	 * each time, and would be re-injected at ingress forever.
-	 */
+	/* The packet is about to go back to ingress. Decrement its TTL as a safeguard against endless loops. */
 	ip->ttl--;
 	ip->check = checksum_apply(ip->check, TTL_DELTA);
 	return true;
@@ -131,11 +116,8 @@ static __always_inline bool fragment_header_write(struct iphdr *ip, __be16 origi
 }
 
 /*
- * Trims an oversized packet down to one fragment, which starts at the payload offset cb[SPLIT_DONE]. Returns false if
- * the packet must be dropped.
- *
- * If more fragments are needed, this function first sends a clone of the whole packet to ingress. The next fragment is
- * cut from that clone.
+ * Performs one step of fragmentation: clones the packet for the next step, then trims the original to a single
+ * fragment. Returns false if the packet must be dropped.
  */
 __noinline bool cut_next_fragment(hook_context *context)
 {

@@ -42,10 +42,8 @@ static __always_inline bool is_loopback_martian(const struct packet *packet)
 #define VLAN_NUMBER 0x0fff
 
 /*
- * Whether a packet has more priority tags (VLAN 0, IEEE 802.1p) than parse() can skip.
- *
- * Weir cannot see the IP header of such a packet, but the kernel strips all the tags and accepts it. An attacker could
- * use this to get past Weir's filter for loopback addresses. Legitimate hosts never send such packets.
+ * Whether a packet has too many VLAN 0 tags for Weir to parse. The kernel accepts such packets, so they could be used
+ * to bypass Weir's firewall.
  */
 __noinline bool has_excess_priority_tags(hook_context *context, struct packet *packet, enum reason reason)
 {

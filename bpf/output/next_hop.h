@@ -101,7 +101,7 @@ static __always_inline __u8 family_after(const struct packet *packet, const stru
 /* Fills in the parameters of a route lookup, except for the addresses. */
 static __always_inline void fib_begin(struct bpf_fib_lookup *fib, const struct packet *packet, __u8 family)
 {
-	/* A non-zero length makes the lookup return the path MTU. A length of 1 never exceeds that MTU. */
+	/* A dummy length. With 0, the lookup would not return the MTU. */
 	fib->tot_len = 1;
 	fib->ifindex = bond_of(packet->interface);
 	fib->family = family == FAMILY_V4 ? ADDRESS_FAMILY_INET : ADDRESS_FAMILY_INET6;
@@ -118,11 +118,8 @@ static __always_inline void fib_parameters(struct bpf_fib_lookup *fib, const str
 }
 
 /*
- * Looks up a route. bpf_fib_lookup() fails if the incoming interface has IP forwarding disabled. A full NAT host may
- * disable it to keep clients from reaching the targets directly.
- *
- * In that case, the lookup is repeated as if the packet came from a dummy interface. User space creates that interface
- * with forwarding enabled; it carries no traffic.
+ * Looks up a route. If the incoming interface has IP forwarding disabled, retries with a dummy interface that has it
+ * enabled.
  */
 static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_lookup *fib)
 {
@@ -135,13 +132,7 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 	return bpf_fib_lookup(context, fib, sizeof(*fib), 0);
 }
 
-/*
- * Whether the packet's source address after NAT belongs to this host.
- *
- * The map own_addresses is checked first. It lacks any address that was added while the daemon was stopped, so a route
- * lookup serves as a fallback. That lookup gives the same result for a local address as for an unroutable one, so this
- * function wrongly returns true for an unroutable address.
- */
+/* Whether the NAT source address belongs to this host. Also returns true for an unroutable address. */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
 	struct bpf_fib_lookup fib = {};
@@ -277,18 +268,10 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 }
 
 /*
- * An entry of the map "client_hops", which caches the next hops towards clients. Flows share the entries,
- * because most clients are behind a few routers.
+ * A cached next hop towards clients, shared by many flows. Readers take no lock: they copy the entry and verify its
+ * hash.
  *
- * A flow refers to its entry by a keyed 64-bit hash of the entry's contents:
- *
- *   flow->client_hop = hop_hash(entry) ^ (the client's address and port)
- *
- * Readers take no lock. They copy the entry, and check that the copy satisfies this equation. A mismatch
- * counts as a cache miss, and has one of these causes:
- *
- * - The entry was replaced, or is only half written.
- * - The flow record was reused for another client during the read.
+ * A flow stores that hash XORed with its client's address and port, so readers also notice a reused flow record.
  */
 union hop_words {
 	struct hop hop;

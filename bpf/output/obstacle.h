@@ -8,22 +8,15 @@
 
 #include "output/next_hop.h"
 
-/*
- * Whether the frame has a second VLAN tag. At TC the outermost tag has been moved to the socket buffer's metadata, so
- * any tag that is left in the frame is an inner one. Such a packet belongs to a VLAN device, and is left to the kernel.
- */
+/* Whether the frame has a second VLAN tag. At the TC hook, the kernel has already stripped the first. */
 static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 {
 	return packet->network != ETH_HLEN;
 }
 
 /*
- * Decides what happens to a packet for a link-local target. Returns REASON_LINK_LOCAL if Weir can redirect the packet
- * itself, or else the reason why it cannot.
- *
- * For other targets, Weir lets the kernel forward difficult packets, such as those above the MTU. That fails for a
- * link-local target, because the kernel would look for it on the incoming interface. So here, difficult packets are
- * dropped with REASON_LINK_UNREACHABLE.
+ * The kernel cannot forward to a link-local target, so Weir must send the packet itself. Returns REASON_LINK_LOCAL if
+ * that is possible. Any other value is an error.
  */
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {
@@ -62,9 +55,8 @@ static __always_inline bool may_fragment(const struct packet *packet)
 }
 
 /*
- * Returns the reason why a full-NAT or DSR packet cannot be redirected, or REASON_NONE. These modes cannot fall back to
- * the kernel's stack, because the stack would not forward their packets. In full NAT, the source is a local address. In
- * DSR, the destination is still the VIP.
+ * Checks the route, TTL and MTU of a packet that Weir must forward without the kernel's help (full NAT or DSR). Returns
+ * the problem, or REASON_NONE.
  */
 static __always_inline enum reason obstacle_without_stack(const struct packet *packet, const struct rewrite *rewrite)
 {
@@ -86,14 +78,10 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 }
 
 /*
- * Before Weir passes a target's reply to the kernel, it normally changes the source address to the VIP.
- * Returns true if the reply must keep the target's address instead. There are three cases:
+ * Whether a reply's NAT is postponed until egress. The kernel then sees the target's real address, and can send ICMP
+ * errors to it.
  *
- * - The kernel cannot forward the reply. It will send an ICMP error to the source address, and that error
- *   must reach the target.
- * - The reply will leave, untunneled, through an interface that runs the program weir_egress. That program
- *   will change the address.
- * - The VIP is assigned to this host. The kernel would drop an incoming packet from one of its own addresses.
+ * A VIP assigned to this host also needs this, because the kernel drops incoming packets from its own addresses.
  */
 static __always_inline bool is_translated_at_egress(const struct packet *packet, const struct rewrite *rewrite,
 						    const struct hop *hop)

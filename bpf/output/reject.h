@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Answers a refused packet: with an RST for TCP, or with "port unreachable" for UDP. Like a router, Weir also sends
- * "packet too big" and "time exceeded". select/rejection.h decides which clients get an answer.
- *
- * The answer is built in a per-CPU buffer and replaces the client's packet. It goes back through the same interface to
- * the sender's MAC. Only TC sends answers; XDP passes refused packets on to TC.
+ * Sends TCP resets and ICMP errors. The reply overwrites the received packet and goes back out of the same interface.
+ * This code runs only at the TC hook.
  */
 #ifndef WEIR_OUTPUT_REJECT_H
 #define WEIR_OUTPUT_REJECT_H
@@ -53,9 +50,8 @@ static __always_inline bool may_answer(hook_context *context, const struct packe
 }
 
 /*
- * Returns "length" unchanged, but recomputes it with a mask and an addition, so that the BPF verifier knows its bounds.
- * A simple range check is not enough: before Linux 6.3, the verifier forgets the result of that check when the register
- * is copied. "length" must be at least the size of an IPv4 header.
+ * Returns "length" unchanged, but proves its bounds to the verifier (needed before Linux 6.3). "length" must be at
+ * least 20.
  */
 static __always_inline __u32 answer_bound(__u32 length)
 {
@@ -133,10 +129,8 @@ __noinline int answer_checksum(struct packet *packet, __u32 protocol, __u32 leng
 }
 
 /*
- * Builds the RST that answers a packet (RFC 9293 section 3.10.7.1). Returns the answer's length, or 0 on failure.
- *
- * With REASON_SYN_CHALLENGED, the answer is an ACK instead. The client must respond to that ACK to prove that its
- * address is not spoofed; see flow/syn_challenge.h.
+ * Builds an RST for the packet (RFC 9293 section 3.10.7.1), or a challenge ACK if the reason is REASON_SYN_CHALLENGED.
+ * Returns its length, or 0 on failure.
  */
 __noinline int answer_tcp(hook_context *context, struct packet *packet, enum reason reason)
 {
@@ -151,7 +145,7 @@ __noinline int answer_tcp(hook_context *context, struct packet *packet, enum rea
 	if (!request)
 		return 0;
 	header = answer_header_length(packet);
-	/* Use the frame's length for a GSO packet, because its IP header may state too small a length (BIG TCP). */
+	/* Compute the payload size. A GSO packet can be longer than its IP header says. */
 	data = (packet->flags & PACKET_GSO ? hook_length(context) : packet->network + packet->bytes) -
 	       packet->transport - request->doff * 4;
 	answer_ip_header(answer, packet, IPPROTO_TCP, sizeof(*reset));
@@ -174,11 +168,7 @@ __noinline int answer_tcp(hook_context *context, struct packet *packet, enum rea
 	return header + sizeof(*reset);
 }
 
-/*
- * Builds an ICMP error that quotes as much of the packet as is allowed. "reason" selects the type: "packet too big"
- * (reporting "mtu"), "time exceeded" or "port unreachable". Returns the error's length, or 0 if no error should be
- * sent.
- */
+/* Builds the ICMP error for a refused packet. Returns its length, or 0 if none should be sent. */
 __noinline int answer_icmp(hook_context *context, struct packet *packet, enum reason reason, __u32 mtu)
 {
 	const struct settings *settings = settings_find();
@@ -225,13 +215,7 @@ struct answer_tag {
 	__u16 tag;
 };
 
-/*
- * Pops the outer VLAN tag if necessary, and saves it in *popped for the caller to restore. The BPF helpers cannot
- * resize a packet whose data contains a VLAN tag.
- *
- * One pop is enough even for a packet with two tags, because the kernel then moves the inner tag from the data to the
- * skb's metadata.
- */
+/* Pops a VLAN tag if it would prevent resizing the packet. The caller must restore it from *popped. */
 static __always_inline bool answer_untag(hook_context *context, struct answer_tag *popped)
 {
 	const struct ethhdr *ethernet = packet_at(context, 0, sizeof(*ethernet) + sizeof(struct vlan_header));
@@ -245,11 +229,10 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 }
 
 /*
- * Resizes a received packet so that it can be overwritten with an answer of "length" bytes after the Ethernet header.
+ * Makes room for a reply of "length" bytes, not counting the Ethernet header.
  *
- * The packet may have a checksum offload pending, which would corrupt the answer. The kernel cancels the offload when
- * the packet's IP and transport headers are removed. So resize in two steps: first make the packet HEADERS_MAX bytes
- * too long, and then cut the excess from the front, where those headers are.
+ * A pending checksum offload would corrupt the reply. To make the kernel cancel it, we allocate extra bytes and then
+ * cut off the old headers.
  */
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
@@ -297,11 +280,7 @@ __noinline int answer_send(hook_context *context, __u32 length)
 }
 
 /*
- * When a TCP segment arrives for a deleted flow, both ends must get an RST. The caller resets the segment's sender, and
- * this function resets its receiver.
- *
- * The segment already has valid sequence numbers, so this function just sets its RST flag. It then injects a copy at
- * ingress, where Weir translates and forwards it; see track_deleted().
+ * Turns a TCP segment of a deleted flow into an RST, and forwards a copy to the receiver. The caller resets the sender.
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {
@@ -320,12 +299,8 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 }
 
 /*
- * Returns the MTU to report in a "packet too big" error. This is normally the next hop's MTU. In two cases, an
- * IPv6 client is told the IPv6 minimum of 1280 instead:
- *
- * - The next hop's MTU is below 1280, which is possible if the target uses IPv4.
- * - The client runs on this host, so it sends packets of up to 64 kB over loopback. Linux shrinks them only if
- *   the reported MTU is below the MTU of the VIP's interface. The next hop's MTU may be too high for that.
+ * Returns the MTU to report to the sender. For IPv6 it is never below 1280. Over IPv6 loopback it is exactly 1280,
+ * since anything higher may have no effect.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/*
- * Retries a SYN that a target has refused. The target's RST or ICMP error is replaced with a saved copy of the client's
- * SYN. That SYN is then injected at the interface on which it first arrived. See flow/retry.h.
- */
+/* Replays the client's SYN after a target has refused the connection. See flow/retry.h. */
 #ifndef WEIR_OUTPUT_RETRY_H
 #define WEIR_OUTPUT_RETRY_H
 
@@ -29,10 +26,7 @@ __noinline int syn_restore(struct scratch *scratch, struct syn_arrival *arrival)
 
 	if (!saved || !answer || !arrival)
 		return 0;
-	/*
-	 * The SYN must go from the client to the VIP. Store the two addresses in reverse, because answer_ip_header()
-	 * swaps source and destination.
-	 */
+	/* The addresses are reversed here, because answer_ip_header() swaps them. */
 	packet = &scratch->packet;
 	__builtin_memcpy(packet->key.source, scratch->entry.addresses.vip, sizeof(packet->key.source));
 	__builtin_memcpy(packet->key.destination, scratch->entry.addresses.client, sizeof(packet->key.destination));
@@ -54,7 +48,7 @@ __noinline int syn_restore(struct scratch *scratch, struct syn_arrival *arrival)
 	return answer_header_length(packet) + length;
 }
 
-/* Retries a refused SYN: overwrites the target's RST or ICMP error with the client's saved SYN. Returns the verdict. */
+/* Resends the client's SYN after a target has refused it. Returns the TC verdict. */
 __noinline int retry_syn(hook_context *context, struct scratch *scratch)
 {
 	struct syn_arrival arrival = {};

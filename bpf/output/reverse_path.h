@@ -40,11 +40,8 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 }
 
 /*
- * Whether to skip the reverse path check for a VLAN-tagged packet.
- *
- * The check verifies that a packet arrived on the expected interface. That is impossible for a tagged packet if the
- * expected interface is a VLAN device, bridge or bond. The data path runs on the physical port, before the kernel has
- * decided which of these devices gets the packet.
+ * Whether the packet has a VLAN tag and is expected on a virtual interface, such as eth0.100. Weir sees such a packet
+ * on eth0, so the reverse path check would wrongly fail.
  */
 static __always_inline bool may_be_tagged(const struct packet *packet, __u32 expected)
 {

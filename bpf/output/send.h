@@ -7,9 +7,8 @@
 #include "output/obstacle.h"
 
 /*
- * A marker in skb->cb[0] and cb[1] that means "already translated", so that the egress program can skip its flow
- * lookup. This works only for packets that are redirected straight from one TC hook to another, because the IP stack
- * and queueing disciplines overwrite skb->cb.
+ * Marks a packet as already translated, so that the egress program can skip it. The mark does not survive the IP stack
+ * or a qdisc.
  */
 #define SENT_MARK_0 0x77656972
 #define SENT_MARK_1 0xffffffff /* cannot occur by accident: the IP stack stores only small numbers in cb[1] */
@@ -54,11 +53,9 @@ __noinline int send_link_local(struct rewrite *rewrite)
 }
 
 /*
- * Sends a packet to a next hop whose MAC address is not known yet, as happens with on-link clients just after a
- * failover. The kernel resolves the address. Meanwhile it queues up to unres_qlen_bytes of packets, and drops the rest.
+ * Sends a packet whose next hop still needs ARP or NDP. The kernel queues the packet meanwhile.
  *
- * This function looks up the next hop itself. The kernel's own lookup would treat the packet as locally generated, and
- * so might apply the wrong routing rules.
+ * The next hop is passed explicitly, or the kernel might apply the wrong routing rules.
  */
 __noinline int send_to_neighbour(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -80,14 +77,10 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
 }
 
 /*
- * Whether a packet for this host must be redirected to the loopback interface, because Linux would refuse it on any
- * other interface. There are three cases:
+ * Whether Linux would accept this packet only on the loopback interface. Examples are packets to ::1 and packets with a
+ * local source address.
  *
- * - The destination is ::1. IPv6 has no equivalent of route_localnet (RFC 4291 section 2.5.3).
- * - The source is one of this host's addresses. For example, a reply to a local client has the VIP as its source. A
- *   peer's full-NAT flow to a target on this host can also have a local source address.
- * - The packet was translated between IPv4 and IPv6. The kernel may have attached a route of the old family to the
- *   packet, and a redirect removes that route.
+ * Packets translated between IPv4 and IPv6 also go through loopback, to clear their old route.
  */
 static __always_inline bool needs_loopback(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -117,11 +110,8 @@ static __always_inline int deliver_locally(hook_context *context, struct packet 
 }
 
 /*
- * Whether this fragment must go to the kernel's stack because the next hop has a smaller MTU than the incoming
- * interface.
- *
- * The kernel (conntrack) may have to reassemble the datagram and split it into smaller fragments. For that it needs all
- * fragments, including those that already fit the MTU.
+ * Whether this fragment is moving to a link with a smaller MTU. We leave all such fragments to the kernel, which may
+ * need to reassemble them.
  */
 static __always_inline bool may_be_refragmented(hook_context *context, const struct packet *packet, __u32 mtu)
 {

@@ -74,10 +74,7 @@ __noinline bool complete_checksum(hook_context *context, struct packet *packet, 
 		return false;
 	if (check != pseudo && (check || !if_absent || !is_udp(packet)))
 		return true;
-	/*
-	 * A nonzero checksum field already holds the sum of the pseudo header (checksum offload), and bytes_sum()
-	 * includes that field. So add the pseudo header only if the field is 0.
-	 */
+	/* Compute the full checksum. Add the pseudo header, unless checksum offload has already done so. */
 	check = ~checksum_fold((check ? 0 : pseudo) + (__u32)bytes_sum(context, packet->transport, length));
 	check = check ?: 0xffff;
 	return !bpf_skb_store_bytes(context, offset, &check, sizeof(check), BPF_F_RECOMPUTE_CSUM);

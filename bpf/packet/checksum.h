@@ -11,27 +11,18 @@
 /* The checksum delta for decrementing the IPv4 TTL. */
 #define TTL_DELTA ((__u16)~bpf_htons(0x0100))
 
-/*
- * The checksum delta for decrementing the IPv6 hop limit. IPv6 has no header checksum, so this applies only to the
- * NIC's checksum of the whole packet (CHECKSUM_COMPLETE).
- */
+/* The change to skb->csum when the IPv6 hop limit is decremented. */
 #define HOP_LIMIT_DELTA ((__u16)~bpf_htons(0x0001))
 
 /*
- * Folds a sum of up to 48 bits to 16 bits, with end-around carry.
- *
- * The multiplication computes sum + (sum << 16) + (sum << 32) + (sum << 48). This adds up all 16-bit words of "sum" in
- * the top 16 bits of the product. The carry from the lower bits serves as the end-around carry.
+ * Folds a sum of up to 48 bits into a 16-bit checksum. The multiplication adds up the 16-bit words, including carries.
  */
 static __always_inline __u16 checksum_fold(__u64 sum)
 {
 	return sum * 0x0001000100010001ULL >> 48;
 }
 
-/*
- * Like checksum_fold(), but for a sum between -2^39 and 2^39. Adding a multiple of 0xffff makes the sum positive
- * without changing its one's complement value. The result is never 0.
- */
+/* Like checksum_fold(), but accepts a signed sum between -2^39 and 2^39. Never returns 0. */
 static __always_inline __u16 checksum_fold_signed(__s64 sum)
 {
 	return checksum_fold(sum + (0xffffLL << 24));

@@ -28,14 +28,9 @@ static __always_inline bool is_x86(void)
 }
 
 /*
- * A cheap read barrier: the CPU loads "value" before it reads through the returned pointer. The returned pointer equals
- * "pointer".
+ * A cheap read barrier. Reads through the returned pointer happen after "value" has been loaded.
  *
- * x86 never reorders loads. arm64 keeps two loads in order if the second address depends on the first result. So this
- * function makes the pointer depend on "value".
- *
- * Call this function before comparing "value" with anything. After a test such as "value == 5", the compiler may
- * replace "value" with 5, which removes the dependency.
+ * Call this before testing "value", or the compiler may optimize the barrier away.
  */
 static __always_inline void *load_after(__u64 value, const void *pointer)
 {

@@ -16,12 +16,7 @@
 #define IP_HEADER_DIFFERENCE ((int)(sizeof(struct ipv6hdr) - sizeof(struct iphdr)))
 #define IPV4_PAYLOAD_MAX (0xffff - sizeof(struct iphdr))
 
-/*
- * Returns the largest packet size that still fits "mtu" after translation between IPv4 and IPv6.
- *
- * The sender of an IPv4 packet without the DF flag relies on routers to fragment it, but IPv6 routers never do. So
- * after translation, such a packet must also fit the minimum IPv6 MTU (RFC 7915 section 4).
- */
+/* Returns the largest packet size that fits "mtu" after translation between IPv4 and IPv6 (RFC 7915 section 4). */
 static __always_inline __u16 mtu_before_translation(const struct packet *packet, __u32 mtu)
 {
 	if (packet->family == FAMILY_V6)
@@ -42,10 +37,7 @@ static __always_inline bool lacks_udp_checksum(hook_context *context, const stru
 	return udp && !udp->check;
 }
 
-/*
- * Rewrites the ports and the TCP or UDP checksum. The change of family affects the checksum only through the addresses,
- * because the other pseudo header fields have the same sum in IPv4 and IPv6.
- */
+/* Rewrites the ports and updates the TCP or UDP checksum. */
 static __always_inline bool translate_transport(hook_context *context, const struct packet *packet,
 						const struct rewrite *rewrite, __u32 mode_delta)
 {
@@ -55,20 +47,15 @@ static __always_inline bool translate_transport(hook_context *context, const str
 	    !hook_fix_checksum(context, packet, rewrite_address_delta(rewrite),
 			       rewrite_port_delta(rewrite) + mode_delta))
 		return false;
-	/*
-	 * Keep the IPv6 address change from being applied to skb->csum twice. hook_fix_checksum() has just applied it,
-	 * and replacing the IP header will apply it again. So undo the first update.
-	 */
+	/* Undo the address change in skb->csum, because replacing the IP header will apply it again. */
 	if (packet->family == FAMILY_V6)
 		hook_update_checksum(context, (__u16)~checksum_fold(rewrite_address_delta(rewrite)));
 	return true;
 }
 
 /*
- * Returns an IPv6 packet's fragment header if it is the last extension header, or else NULL.
- *
- * A fragment with further extension headers cannot be translated to IPv4. Removing those headers would change the
- * offsets of all later fragments.
+ * Returns the IPv6 fragment header if it is the last extension header, or else NULL. Headers after it cannot be
+ * removed, because that would change the fragment offsets.
  */
 static __always_inline const struct ipv6_fragment *final_fragment_header(hook_context *context,
 									 const struct packet *packet)
@@ -139,10 +126,7 @@ static __always_inline bool fragment_header_append(hook_context *context, const 
 	return true;
 }
 
-/*
- * The counterpart of rewrite_packet() for a packet that changes its address family. The frame must have no VLAN tag.
- * IPv4 options and IPv6 extension headers are removed. *packet still describes the old headers afterwards.
- */
+/* Translates a packet between IPv4 and IPv6. The frame must have no VLAN tag. The struct "packet" is not updated. */
 static __always_inline bool rewrite_to_other_family(hook_context *context, const struct packet *packet,
 						    const struct rewrite *rewrite, const struct hop *hop,
 						    __u32 mode_delta)

@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/*
- * Only the first fragment of a datagram contains the ports, so this code stores them for the later fragments.
- *
- * It does so even for datagrams that are not load balanced. So if no ports are stored for a later fragment, we know
- * that the first fragment has not arrived here: it is late, or has taken another path.
- */
+/* Remembers the ports of every fragmented datagram, because only the first fragment contains them. */
 #ifndef WEIR_PACKET_FRAGMENT_H
 #define WEIR_PACKET_FRAGMENT_H
 
@@ -46,10 +41,7 @@ __noinline int fragment_store_ports(struct packet *packet)
 	return 0;
 }
 
-/*
- * Stops waiting for a datagram's overdue first fragment. Stores 0 as the datagram's ports, which tells later fragments
- * not to wait.
- */
+/* Records that the first fragment never arrived, so that the other fragments do not wait for it. */
 static __always_inline void fragment_abandon(struct packet *packet)
 {
 	packet->key.source_port = 0;

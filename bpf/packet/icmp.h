@@ -103,19 +103,12 @@ static __always_inline enum reason parse_quote(hook_context *context, const stru
 		return REASON_TRUNCATED;
 	quote->key.source_port = ports->dest;
 	quote->key.destination_port = ports->source;
-	/*
-	 * Check that the ICMP error is addressed to the sender of the quoted packet. Otherwise the error is forged.
-	 *
-	 * The sender's address is in quote->key.destination, because quote->key has source and destination swapped.
-	 */
+	/* A genuine ICMP error goes to the sender of the original packet. Note that quote->key is reversed. */
 	return same_address(quote->key.destination, packet->key.destination) ? REASON_NONE : REASON_ICMP_UNMATCHED;
 }
 
 /*
- * Returns the offset of the TCP or UDP header that an ICMP error quotes.
- *
- * The mask proves to the BPF verifier that the offset is small. packet_at() checks the offset too, but before Linux 6.2
- * the verifier loses track of that check.
+ * Returns the offset of the TCP or UDP header inside an ICMP error. The BPF verifier needs the mask before Linux 6.2.
  */
 static __always_inline __u32 quoted_transport(const struct quote *quote)
 {
@@ -162,22 +155,16 @@ static __always_inline bool icmp_fix_checksum(hook_context *context, const struc
 }
 
 /*
- * Applies NAT to the packet that an ICMP error quotes. "rewrite" describes the NAT of the error itself. The quoted
- * packet travelled the opposite way, so it gets the same NAT with source and destination swapped.
+ * Applies NAT to the packet inside an ICMP error. Returns the delta for the ICMP checksum, or -1 on failure.
  *
- * "mode_delta" is the checksum delta of any changes that the caller has already made to the quoted transport header.
- *
- * Returns the delta for the ICMP checksum, or -1 on failure.
+ * "mode_delta" is the checksum delta of the caller's own changes.
  */
 static __always_inline int quote_rewrite(hook_context *context, const struct packet *packet, const struct quote *quote,
 					 const struct rewrite *rewrite, __u32 mode_delta)
 {
 	__u32 header_delta = rewrite_port_delta(rewrite) + mode_delta;
 	__u32 transport_delta = rewrite_address_delta(rewrite) + header_delta;
-	/*
-	 * The ICMP checksum covers the quoted packet, so "delta" sums up the changes to that packet. IPv4 addresses are
-	 * left out: an IPv4 header has its own checksum, which keeps the header's sum constant.
-	 */
+	/* An IPv4 address change does not affect the ICMP checksum, because the IP header checksum cancels it out. */
 	__u32 delta = packet->family == FAMILY_V6 ? transport_delta : header_delta;
 
 	if (!rewrite_network(context, packet->family, quote->network, &rewrite->destination, &rewrite->source, false) ||

@@ -16,10 +16,7 @@ static __always_inline bool interface_has(__u32 interface, enum link_flag flag)
 	return link && link->flags & flag;
 }
 
-/*
- * Whether an interface may be a bond member, or may strip VLAN tags. This quick test uses a small bitmap, so it can
- * give false positives. If it returns false, the caller can skip the map lookup for the interface.
- */
+/* Whether the interface is a bond member or strips VLAN tags. Fast, but can give false positives. */
 static __always_inline bool is_special_in(const struct settings *settings, __u32 interface)
 {
 	return settings->special_interfaces >> (interface & 31) & 1;

@@ -75,10 +75,8 @@ static __always_inline void ipv6_write(hook_context *context, struct ipv6hdr *ip
 }
 
 /*
- * Writes the IP header and the EtherType. Returns false if the packet must be dropped.
- *
- * This function adds the new header to skb->csum, the checksum of the whole packet (CHECKSUM_COMPLETE). If the new
- * header overwrites an old one, the caller must first subtract the old header from skb->csum.
+ * Writes a new IP header and EtherType, and adds the header to skb->csum. Subtracting the old header is the caller's
+ * job. Returns false on failure.
  */
 static __always_inline bool ip_write(hook_context *context, __u8 family, const struct ip_fields *fields,
 				     const __be32 *from, const __be32 *to)

@@ -125,11 +125,8 @@ static __always_inline bool is_fragment(const struct packet *packet)
 }
 
 /*
- * Whether this host may fragment the packet. Normally it may not if the DF flag is set. The sender then gets an ICMP
- * error, and learns the path MTU from it.
- *
- * A client on this host sends through the loopback interface, for which Linux learns no path MTU. So as an exception,
- * such a client's IPv4 UDP packets are fragmented despite DF.
+ * Whether we may fragment the packet. DF is ignored for local IPv4 UDP clients, because path MTU discovery does not
+ * work over loopback.
  */
 static __always_inline bool allows_fragmentation(const struct packet *packet)
 {

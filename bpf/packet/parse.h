@@ -247,10 +247,7 @@ static __always_inline bool is_plain_ipv4(const struct iphdr *ip)
 	       !is_loopback_net(ip->daddr);
 }
 
-/*
- * Whether this is an IPv6 packet that does not use the loopback address ::1. For speed, any address that starts with 32
- * zero bits is treated as ::1. Other addresses with that prefix do not occur in practice.
- */
+/* Checks the IP version and rules out loopback addresses. As a shortcut, all of ::/32 counts as loopback. */
 static __always_inline bool is_plain_ipv6(const struct ipv6hdr *ip)
 {
 	return ip->version == 6 && ip->saddr.in6_u.u6_addr32[0] && ip->daddr.in6_u.u6_addr32[0];
@@ -312,10 +309,9 @@ static __always_inline void *frame_of(const hook_context *context, enum family f
 }
 
 /*
- * Recognizes the common case: unfragmented TCP or UDP without IP options or extension headers. "frame" must come from
- * frame_of(). The caller must also check the EtherType, and that the frame is as long as the IP header says.
+ * Whether this is ordinary TCP or UDP: no fragments, IP options, extension headers or loopback addresses.
  *
- * Returns false if an address is a loopback address, because output/guard.h must check such packets.
+ * The caller must get the frame from frame_of(), and check its EtherType and length.
  */
 static __always_inline bool has_plain_headers(const void *frame, enum family family)
 {

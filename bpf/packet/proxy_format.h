@@ -63,16 +63,7 @@ static __always_inline __u32 elided_groups(const __be16 *groups)
 	return length < 2 ? 0 : (starts & -starts) * ((1 << length) - 1);
 }
 
-/*
- * Appends one 16-bit group of an IPv6 address as text. The bit mask "elided" marks the zero groups that "::" replaces.
- *
- * - A normal group is written as a colon and its digits. Group 0 has no colon.
- * - The first elided group is written as one colon. The next normal group supplies the second colon of "::".
- * - If the last group is elided, no normal group follows, so the last group is also written as one colon.
- * - Other elided groups are omitted.
- *
- * For example, 1:0:0:0:0:0:0:2 becomes "1::2". Group 0 writes "1", group 1 writes ":", and group 7 writes ":2".
- */
+/* Appends one 16-bit group of an IPv6 address as text. "elided" is a bit mask of the groups that "::" replaces. */
 static __always_inline __u32 append_group(struct answer *answer, __u32 at, __u32 index, __u32 group, __u32 elided)
 {
 	if (!(elided >> index & 1))

@@ -137,12 +137,9 @@ static __always_inline bool rewrite_macs(hook_context *context, const struct hop
 }
 
 /*
- * Rewrites addresses, ports and checksums. If "hop" is not NULL, also writes the MACs and decrements the TTL.
+ * Applies NAT to a packet. Given a next hop, also sets the MACs and decrements the TTL.
  *
- * If the caller has changed the transport header, mode_delta must be the checksum delta of that change.
- *
- * Always succeeds for a packet that the parser has accepted. Any other packet may fail: the result is then false, and
- * the caller must drop the packet.
+ * If you have edited the transport header, pass the checksum difference in mode_delta. On failure, drop the packet.
  */
 static __always_inline bool rewrite_packet(hook_context *context, const struct packet *packet,
 					   const struct rewrite *rewrite, const struct hop *hop, __u32 mode_delta)

@@ -20,10 +20,12 @@ enum option_kind {
 };
 
 /*
- * Skips the TCP option at offset "at", and returns the offset of the next option. The result is negated if the skipped
- * option is of the given kind. Returns 0 if the options end here or are malformed.
+ * Steps over one TCP option. Returns:
+ *   -(next offset)  if the option is of this kind
+ *   next offset     if it is of another kind
+ *   0               at the end, or if it is malformed
  *
- * This function is global, so that the BPF verifier checks it only once instead of once per code path.
+ * Global, so that the verifier checks it only once.
  */
 __noinline int option_next(hook_context *context, __u32 at, __u32 end, __u32 kind)
 {

@@ -23,10 +23,7 @@ static __always_inline __u32 tunnel_entropy(__be32 client, __be16 client_port)
 	return hash_mix(0, (__u64)client << 16 | client_port) >> 44;
 }
 
-/*
- * Returns the source address for a tunnel's outer header, or NULL if there is none. "index" selects the address in the
- * map "sources". If "index" is 0, the source address of the route to the target is used.
- */
+/* Returns a tunnel's outer source address, or NULL. Index 0 selects the default address for the target. */
 static __always_inline const __be32 *tunnel_source(__u32 index, __u32 target_index, __u8 family)
 {
 	const struct own_address *source;
@@ -55,11 +52,7 @@ static __always_inline void tunnel_inherit(struct ip_fields *outer, const struct
 	outer->may_fragment = v4 && !(inner->frag_off & IPV4_DONT_FRAGMENT);
 	outer->payload_length = packet->bytes;
 	outer->label = tunnel_entropy(address_word(packet->key.source), packet->key.source_port);
-	/*
-	 * The target reassembles fragmented tunnel packets by their outer addresses and IP ID. All clients share those
-	 * addresses, and two clients may pick the same ID. So add the flow's hash (outer->label) to the ID, to keep
-	 * their fragments apart.
-	 */
+	/* Add the flow's hash to the IP ID, so that the target does not mix up different clients' fragments. */
 	outer->identification = outer->label + inner->id + inner->frag_off;
 }
 

@@ -24,16 +24,12 @@
 #include "output/reverse_path.h"
 #include "proxy/segment.h"
 
-/*
- * Until the target acknowledges a flow's PROXY header, packets from the client make Weir resend the header. This
- * constant limits how often per second the header is sent in a packet of its own. A client's retransmissions are at
- * least 200 ms apart, so the limit does not slow down recovery from packet loss.
- */
+/* The rate limit for retransmitting a flow's PROXY header. */
 #define HEADERS_PER_SECOND 10
 
 /*
- * Forwards a handshake packet, such as a SYN or SYN-ACK. Weir will later insert the PROXY header into the TCP stream.
- * To make room, the packet's sequence or acknowledgment number is shifted by the header's length.
+ * The PROXY header will add bytes to the TCP stream. This function adjusts a handshake packet's sequence numbers to
+ * allow for them.
  */
 static __always_inline enum step pass_shifted(struct scratch *scratch)
 {
@@ -42,9 +38,8 @@ static __always_inline enum step pass_shifted(struct scratch *scratch)
 }
 
 /*
- * Whether a client's packet acknowledges the target's SYN-ACK. Normally the acknowledgment number must match exactly.
- * For an SNI-routed ("spliced") flow the number is not checked, because the client has already completed its handshake
- * with Weir's SYN proxy.
+ * Whether the client's packet completes the handshake. With SNI routing any ACK will do, because Weir has already
+ * verified the client.
  */
 static __always_inline bool completes_handshake(const struct tcphdr *tcp, const struct flow *flow)
 {
@@ -72,13 +67,8 @@ static __always_inline enum reason note_header_sent(struct flow_entry *entry)
 }
 
 /*
- * Handles a client's packet while the target has not yet acknowledged the PROXY header. has_data is true if the packet
- * has data or a FIN.
- *
- * If the header and the client's data fit into one packet, they are sent together. Otherwise the header is sent alone,
- * at most HEADERS_PER_SECOND times per second. The data then waits in a queue, so that the client need not retransmit it.
- *
- * If the header is lost, a later client packet makes this function send it again.
+ * Makes sure that the target gets the PROXY header before any client data. Runs on the client's packets until the
+ * header is acknowledged. has_data is also true for a FIN.
  */
 static __always_inline enum step send_header_or_wait(hook_context *context, struct scratch *scratch, bool has_data,
 						     const struct settings *settings)
@@ -93,18 +83,14 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 		reason = note_header_sent(entry);
 		if (reason)
 			return refuse(scratch, reason);
-		/*
-		 * Another CPU may have just seen the target acknowledge the PROXY header. In that case record_write()
-		 * fails, and the header is not sent again.
-		 */
+		/* Skip the header if another CPU has just finished the handshake. */
 		should_send = record_write(entry, IN_HANDSHAKE);
 	}
 	if (!should_send)
 		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * Weir sends the PROXY header by overwriting the client's packet. If the packet has data that is not sent along
-	 * with the header, that data would be lost. So first re-inject a copy of the packet at ingress. Weir holds the
-	 * copy back until the target has acknowledged the header.
+	 * The PROXY header is about to overwrite this packet. Clone the packet first, so that its data can be sent
+	 * later.
 	 */
 	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
 		count_reason(REASON_REWRITE_FAILED);
@@ -139,9 +125,8 @@ __noinline enum step track_request_before_header(hook_context *context, struct s
 }
 
 /*
- * Ends an earlier flow that has the same addresses and ports as the new flow. Otherwise the earlier flow would forward
- * the new connection's data without a PROXY header. Ending it is safe: the target has just accepted a new SYN, so the
- * earlier connection no longer exists there.
+ * Ends any older flow with the same addresses and ports. It would forward the new connection's data without a PROXY
+ * header.
  */
 static __always_inline void end_earlier_flows(struct scratch *scratch)
 {
@@ -171,10 +156,7 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 			return refuse(scratch, REASON_HEADER_PENDING);
 		if (!is_spliced(&entry->flow))
 			return STEP_CONFIRM;
-		/*
-		 * The target has acknowledged the PROXY header. An SNI-routed flow stays half open until the target has
-		 * also acknowledged the TLS ClientHello.
-		 */
+		/* With SNI routing, keep waiting: the target must also acknowledge the ClientHello. */
 		entry->flow.answered |= ANSWERED_DELIVERED;
 		record_write(entry, IN_HANDSHAKE);
 		return STEP_TRANSLATE;
@@ -184,10 +166,7 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 	if (flags & TCP_RST) {
 		note_refusal(entry);
 	} else if (flags == (TCP_SYN | TCP_ACK) && !is_spliced(&entry->flow)) {
-		/*
-		 * End any older flow with the same addresses and ports. The target's SYN-ACK proves that the older
-		 * connection is gone, even if the SYN-ACK has the wrong acknowledgment number.
-		 */
+		/* The target has accepted a new connection, so end any old flow with the same addresses and ports. */
 		end_earlier_flows(scratch);
 		if (acknowledgment + scratch->rewrite.header_shift == first_sequence(&entry->flow))
 			note_syn_ack(context, &scratch->packet, entry);
@@ -196,12 +175,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 }
 
 /*
- * Handles a packet while the target has not yet acknowledged the flow's PROXY header.
- *
- * Drops the client's non-first IP fragments. Otherwise a client could forge the PROXY header as follows:
- * 1. The client sends the first fragment of a packet while its previous connection is still open.
- * 2. The client opens a new connection, and sends the other fragments before Weir's header reaches the target.
- * 3. The target reassembles the packet, and reads the client's data as the PROXY header.
+ * Handles a flow's packets until its PROXY header is acknowledged. The client's non-first fragments are dropped,
+ * because they could be used to forge the header.
  */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress)
 {

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/*
- * Replaces a client's packet with a generated segment for the target: either the PROXY header or a probe. The probe
- * tests whether the target still has the connection; see mode/proxy_guard.h.
- */
+/* Builds the TCP segments that Weir itself sends to a target: PROXY headers and connection probes. */
 #ifndef WEIR_PROXY_SEGMENT_H
 #define WEIR_PROXY_SEGMENT_H
 
@@ -34,10 +31,10 @@ static __always_inline void answer_swap_ends(struct answer *answer, const struct
 }
 
 /*
- * Returns the client's payload length if the payload can share a segment with the PROXY header. Otherwise returns 0.
+ * Checks whether the PROXY header and this packet's data can go in one segment. Returns the data's length if so, or
+ * else 0.
  *
- * A FIN must not share that segment. Weir starts to track FINs once the target has acknowledged the header, so it would
- * miss a FIN that was sent along with the header.
+ * A FIN always goes separately, or connection tracking would miss it.
  */
 __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 {
@@ -108,10 +105,10 @@ __noinline int header_segment_build(hook_context *context, struct scratch *scrat
 }
 
 /*
- * Builds a probe that tests whether the target still has the connection (mode/proxy_guard.h). The probe is an empty
- * SYN-ACK with the sequence numbers of the client's packet. A target answers with an ACK if it has the connection, and
- * with an RST if not (RFC 5961 section 4.2). The client's TCP options are not copied, because an invalid option could
- * make the target ignore the probe.
+ * Builds a probe for the target: a SYN-ACK without data. The target answers with an ACK if the connection is alive, or
+ * an RST if it is gone (RFC 5961 section 4.2).
+ *
+ * Do not copy the client's TCP options: an invalid one could make the target ignore the probe.
  */
 __noinline int guard_probe_build(hook_context *context, struct packet *packet)
 {

@@ -38,11 +38,7 @@ enum limit_action {
 static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 capacity, enum limit_action action)
 {
 	for (int i = 0; i < LIMIT_TRIES; i++) {
-		/*
-		 * Read *full_at before the clock. If we read the clock first, another CPU could then set *full_at based
-		 * on a later time. That value could seem too far in the future, so the code below would discard it and
-		 * wrongly refill the token bucket.
-		 */
+		/* Read *full_at before the clock, or a race with another CPU could wrongly refill the bucket. */
 		__u64 before = *(volatile __u64 *)full_at;
 		__u64 now = bpf_jiffies64() * rate;
 		/*
@@ -107,25 +103,14 @@ static __always_inline bool limit_target(__u32 target, const struct settings *se
 	return !full_at || limit_take(full_at, settings->target_rate, cost, cost * settings->target_burst, action);
 }
 
-/*
- * Whether a rate limit applies to this flow. A limit can be set to count only completed handshakes (SETTINGS_PROVEN_*).
- * UDP has no handshake, so UDP flows are exempt from such a limit.
- *
- * "source" is true for the per-client limit, and false for the per-target limit.
- */
+/* Whether a rate limit applies to this flow. Limits that count handshakes do not apply to UDP. */
 static __always_inline bool limit_applies(bool source, const struct flow_entry *entry, const struct settings *settings)
 {
 	return entry->flow.protocol == IPPROTO_TCP ||
 	       !(settings->flags & (source ? SETTINGS_PROVEN_SOURCES : SETTINGS_PROVEN_TARGETS));
 }
 
-/*
- * Whether a rate limit allows a new flow. "source" is true for the per-client limit, and false for the per-target
- * limit.
- *
- * With SETTINGS_PROVEN_*, a limit counts only completed TCP handshakes. A SYN is then checked against the limit, but is
- * not counted yet. UDP has no handshake, so such a limit does not apply to it.
- */
+/* Checks a new flow against the client's rate limit if "source" is true, or else against the target's. */
 static __always_inline bool limit_allows_new(bool source, const struct flow_entry *entry,
 					     const struct settings *settings)
 {
@@ -157,14 +142,9 @@ __noinline enum reason limit_check_new(struct flow_entry *entry, bool source_is_
 }
 
 /*
- * Checks the target's connection limit and the rate limits when the final ACK of a handshake arrives. Returns
- * REASON_NONE, or the reason to drop the ACK. If the client retransmits the ACK, it is checked again.
+ * Decides whether a handshake may complete. Returns REASON_NONE if so, or else the limit that was hit.
  *
- * A target can still exceed its connection limit in three ways:
- * - Several CPUs pass this check at the same moment. Each additional CPU can add one connection.
- * - With the PROXY protocol, SNI routes or UDP, a flow is checked first and counted later. The target may
- *   become full in between.
- * - This node takes connections over from a peer. They are counted, but never refused.
+ * A target's connection limit is approximate: races and failovers can push the count above it.
  */
 __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool source_is_counted)
 {

@@ -12,7 +12,7 @@
 static __always_inline bool port_filter_has(__be16 port, __u8 protocol, enum port_bit tcp_bit)
 {
 	__u32 number = bpf_ntohs(port), index = number >> 4;
-	/* The second term computes (protocol != IPPROTO_TCP) without a branch. */
+	/* A branch-free form of 4 * number + (protocol != IPPROTO_TCP). */
 	__u32 shift = 4 * number + (((protocol ^ IPPROTO_TCP) + 255) >> 8);
 	const __u64 *word = bpf_map_lookup_elem(&ports, &index);
 
@@ -34,10 +34,7 @@ static __always_inline bool from_target_port(const struct flow_key *key)
 	return port_filter_has(key->source_port, key->protocol, PORT_TARGET_TCP);
 }
 
-/*
- * Whether this address is certainly not a VIP, according to a bit filter that user space writes. The filter saves two
- * map lookups for packets that use a listener's port but are addressed to another host.
- */
+/* Checks the address against a Bloom filter of the VIPs. Returns true if it is definitely absent. */
 static __always_inline bool cannot_be_vip(const struct settings *settings, const __be32 *address)
 {
 	__u32 sum = address_word(address);
@@ -53,10 +50,7 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 	return !cannot_be_vip(settings, key->destination) && to_listener_port(key);
 }
 
-/*
- * Whether a packet may be a full NAT reply, sent to one of Weir's NAT source addresses. The address filter behind
- * cannot_be_vip() works for this test, because it contains the NAT source addresses as well as the VIPs.
- */
+/* A quick test for a possible full-NAT reply. Despite its name, cannot_be_vip() also knows the NAT source addresses. */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {
 	return settings->port_sets && !cannot_be_vip(settings, key->destination);
@@ -83,10 +77,7 @@ static __always_inline bool has_retiring_links(void)
 	return settings->flags & SETTINGS_RETIRING;
 }
 
-/*
- * Returns the listener's nth source address of this address family, as an index into the map "sources". n wraps around.
- * Returns SOURCE_NONE if the listener has no :source-addresses of this family.
- */
+/* Returns the index of the listener's nth source address, or SOURCE_NONE if it has none in this family. */
 static __always_inline __u8 nth_source(const struct service *service, __u8 family, __u32 n)
 {
 	const bool v6 = family == FAMILY_V6;
@@ -119,12 +110,10 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 	if (!packet)
 		return false;
 	/*
-	 * With :local-clients, treat a packet on lo as addressed to this host. Local clients can then use a new VIP at
-	 * once, before user space has added it to the map own_addresses. This shortcut skips addresses such as
-	 * 127.0.0.1, so that the listener does not capture traffic for a target that listens there.
+	 * Assume that a packet on lo is for this host, so that local clients can use a new VIP at once. Exclude
+	 * loopback addresses, because a target may listen there.
 	 *
-	 * Limitation: if another host's address is routed to lo, the listener captures its traffic too. The workaround
-	 * is to remove :local-clients, list "lo" in :interfaces, and use :xdp-mode :auto or :tc.
+	 * The assumption is wrong if another host's address is routed to lo.
 	 */
 	if (service_flags & SERVICE_LOCAL_CLIENTS && packet->interface == LOOPBACK_INTERFACE &&
 	    !address_is_loopback(packet->family, packet->key.destination))
@@ -133,13 +122,9 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 }
 
 /*
- * Finds a packet's listener, first by VIP and then by interface. A listener for a single port takes precedence over a
- * listener for a port range.
+ * Finds a packet's listener, first by VIP and then by interface. A single port takes precedence over a port range.
  *
- * A VIP is served on every attached interface, except those in the map retiring_links, which accept no new connections.
- *
- * The lookup by interface is skipped for a packet with a VLAN tag. That packet belongs to a VLAN device, not to the
- * interface where it arrived.
+ * A packet with a VLAN tag matches only by VIP, because it belongs to a VLAN device.
  */
 static __always_inline struct service *listener_find(const struct packet *packet)
 {

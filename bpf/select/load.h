@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Counts the current connections of each target, for the least-connections algorithm and for :max-connections.
+ * Counts each target's connections, for least-connections and :max-connections.
  *
- * Incomplete handshakes are counted too, as "pending". Otherwise the counts would not change during a burst of SYNs,
- * and all those SYNs would go to the same target.
- *
- * SYNs can be forged, so their influence is limited. A pending handshake is forgotten within two seconds, and never
- * causes a target to be refused as full.
+ * Pending handshakes count for up to two seconds, so that a burst of SYNs is spread over the targets. They may be
+ * forged, so they never cause a client to be refused.
  */
 #ifndef WEIR_SELECT_LOAD_H
 #define WEIR_SELECT_LOAD_H
@@ -18,7 +15,7 @@ static __always_inline struct load *load_of(__u32 target)
 	return bpf_map_lookup_elem(&loads, &target);
 }
 
-/* The current time in seconds. Used to expire pending handshakes and cached target choices (struct first_choice). */
+/* The current time in seconds. */
 static __always_inline __u32 seconds(const struct settings *settings)
 {
 	return jiffies() / settings->hz;

@@ -22,30 +22,18 @@
 #include "select/maglev.h"
 
 #define MEMBERS_SHARE 16
-/*
- * The minimum size of a Maglev table whose targets are listed in the map "members". To find a target in a smaller
- * table, the data path scans the table's slots.
- */
+/* Maglev tables smaller than this have no target list, and are scanned instead. */
 #define MEMBERS_MIN_SLOTS (4 * MEMBERS_SHARE)
 #define MEMBERS_UNLISTED 0xffff /* a special target count, meaning that there was no room to store the target list */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
-/*
- * The maximum number of targets that a linear search of a group examines. This covers the largest group that a
- * configuration can list. DNS names or target files can make a group larger, and the search then misses the extra
- * targets.
- */
+/* A linear search of a group stops after this many targets. Only DNS or target files can make a group larger. */
 #define MEMBERS_SEARCHED 1024
 /*
  * The number of Maglev slots that one call of has_slot_in_part() searches. It is small, because the BPF verifier checks
  * each loop iteration separately.
  */
 #define SLOTS_PER_PART 96
-/*
- * The loop limit of has_slot(), which searches a Maglev table for a target, SLOTS_PER_PART slots at a time.
- *
- * The limit covers a table of 8,209 slots. has_slot() never gets a larger table, because the targets of larger tables
- * are always looked up in the map "members".
- */
+/* Enough iterations for has_slot() to scan 8,209 slots. Larger Maglev tables are never scanned. */
 #define PARTS_SEARCHED 86
 
 /* Returns the 16-bit value at this position in the map "members", or -1 if the position is out of range. */
@@ -137,11 +125,7 @@ __noinline bool is_member(__u32 offset, __u32 size, __u32 target, bool or_draini
 	return list.active ? list_has(list, target, or_draining) : has_slot(offset, size, target);
 }
 
-/*
- * Whether the target is in the member list of the chosen Maglev table; false if the table has no such list.
- *
- * This function uses less BPF stack than is_member(), because it never falls back to searching the table's slots.
- */
+/* Like is_member(), but needs less BPF stack. Always returns false if the group has no member list. */
 __noinline bool is_in_list(struct choice *choice, __u32 target, bool or_draining)
 {
 	return choice && list_has(member_list_of(choice->slice), target, or_draining);
@@ -156,10 +140,8 @@ __noinline int nth_member(__u32 offset, __u32 size, __u32 n)
 }
 
 /*
- * Returns entry n of a group's target list, or -1 if n is out of range. The list has the active targets first, and then
- * the draining targets.
- *
- * Some groups have no target list. For these, n is an index into the Maglev table.
+ * Iterates over a group's targets, including draining ones. Call it with n = 0, 1, ... until it returns -1. A target
+ * may appear more than once.
  */
 static __always_inline int listed_member(struct group slice, __u32 n)
 {
@@ -177,7 +159,7 @@ enum serving {
 	SERVES_IF_SELECTED,   /* tests whether the Maglev table selects this target for the packet */
 };
 
-/* Whether this packet may still go to its flow's current target. See enum serving for the criteria. */
+/* Checks whether a flow can keep its target under the current configuration. */
 __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 {
 	const struct settings *settings = settings_find();
@@ -187,13 +169,10 @@ __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 	if (!packet)
 		return false;
 	service = listener_find(packet);
-	/* If the listener is gone or has no targets, only existing UDP flows may keep their target. */
+	/* No listener or no targets: let UDP flows continue, but allow no new connections. */
 	if (!service || select_slot(packet, service, settings, &choice))
 		return how == SERVES_DATAGRAMS;
-	/*
-	 * The listener was reconfigured to balance each datagram separately, so stop using the flow's target. A client
-	 * that never pauses would otherwise keep that target forever.
-	 */
+	/* The listener has switched to per-datagram balancing, so this flow must give up its target. */
 	if (service->flags & SERVICE_PER_DATAGRAM)
 		return false;
 	if (how == SERVES_IF_SELECTED)

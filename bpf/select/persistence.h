@@ -17,8 +17,10 @@
 #include "select/persistence_key.h"
 
 /*
- * Checks whether the group's nth target has the address in this persistence entry. Draining targets count too. Returns
- * the target's index on a match, 0 on a mismatch, and -1 if n is past the last target.
+ * Compares the group's nth target with stored->address. Returns:
+ *   the target's index  if the addresses match
+ *   0                   if they differ
+ *   -1                  if there is no nth target
  */
 __noinline int member_on_server(struct choice *choice, struct persistence *stored, __u32 n)
 {
@@ -66,12 +68,10 @@ static __always_inline int stored_target(struct choice *choice, struct persisten
 }
 
 /*
- * Returns the client's entry in a small cache of recently chosen targets.
+ * Looks up the target that a client was given in the last second or two.
  *
- * Session persistence stores a client's target only after a completed handshake. A new client may open several
- * connections before that. This cache sends them all to one target, even with round robin or least-connections.
- *
- * Entries last one to two seconds. A SYN flood can evict them, but cannot affect the persistence table.
+ * Session persistence starts only after a handshake. Without this cache, a new client's parallel connections could go
+ * to different targets.
  */
 static __always_inline struct first_choice *first_choice_of(__u32 client)
 {
@@ -115,9 +115,8 @@ __noinline int persistent_target(struct packet *packet, struct service *service,
 }
 
 /*
- * Chooses the Maglev slot for retrying a connection on another target. Only the client's address is hashed, so that a
- * client's parallel connections all move to the same target. The session persistence table cannot ensure this, because
- * a new client has no entry there yet.
+ * When a target fails, all of a client's connections should move to the same replacement. So this function picks the
+ * Maglev slot by client address alone.
  */
 __noinline int search_by_client(struct packet *packet, struct service *service, struct choice *choice)
 {

@@ -57,12 +57,9 @@ struct search {
 	__u32 load; /* the best target's number of connections, including its pending handshakes */
 	__u16 weight; /* the best target's weight; 0 until a target has been found */
 	__u16 target;
-	/*
-	 * The tie-breaker: this target wins if several targets have the same load. It comes from the Maglev table, so
-	 * ties are distributed in proportion to the targets' weights.
-	 */
+	/* The target that wins a tie. Maglev picks it, so that ties respect the weights. */
 	__u16 preferred;
-	bool has_capacity; /* for the best target so far: open connections + pending handshakes < connection limit */
+	bool has_capacity; /* whether the best target is below its connection limit */
 };
 
 /*
@@ -96,8 +93,8 @@ static __always_inline void compare_member(struct search *search, __u32 n)
 }
 
 /*
- * Runs one batch of the search for the least loaded target. Examines min(count, LEAST_BATCH) targets, starting at
- * position "first". Returns whether the best target so far has spare capacity.
+ * Compares up to LEAST_BATCH targets and keeps the least loaded in *search. Returns true if that target can take
+ * another connection.
  */
 __noinline bool compare_members(struct search *search, __u32 first, __u32 count)
 {
@@ -144,14 +141,8 @@ static __always_inline __u64 *datagram_counter(const struct packet *packet, cons
 }
 
 /*
- * Selects a target for one datagram of a :per-datagram listener. Returns -1 if there is no target.
- *
- * The counter *turn spreads the datagrams over the targets. Fragments use their IP ID instead, so that all fragments of
- * a datagram reach the same target.
- *
- * The selection must be repeatable, so do not make it random. Suppose that the fast path selects target A but cannot
- * reach it. The datagram then goes to the slow path, which selects again. A random choice would often miss A this time,
- * and A would get less than its share of the traffic.
+ * Selects a target for one datagram, or returns -1. All its fragments must get the same target. The choice must not be
+ * random, because the slow path may have to repeat it.
  */
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice, const __u64 *turn)
@@ -167,8 +158,9 @@ static __always_inline int datagram_target(const struct packet *packet, const st
 }
 
 /*
- * Returns the index of a new flow's target. If there is no target, returns the negated REASON_* code. The parameter
- * "index" is the target from the client's session persistence entry, or -1 if there is no entry.
+ * Returns the target for a new flow, or -REASON_* on failure.
+ *
+ * If session persistence has already chosen a target, pass it as "index". Otherwise pass -1.
  */
 __noinline int pool_select(struct packet *packet, struct service *service, struct choice *choice, int index)
 {
@@ -216,13 +208,7 @@ static __always_inline bool pool_needs_commit(const struct service *service, con
 	       settings->flags & SETTINGS_LIMIT_CONNECTIONS;
 }
 
-/*
- * Records that a new flow was opened to the target that pool_select() chose. This advances the round robin counter, and
- * adds a pending handshake to the target's load.
- *
- * With session persistence, it also remembers a new client's target, so that the client's parallel connections go there
- * too; see first_choice_of().
- */
+/* Records a new flow to this target, for round robin, load counts and session persistence. */
 __noinline int pool_commit(struct packet *packet, struct service *service, struct choice *choice, __u32 target)
 {
 	const struct settings *settings = settings_find();

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Decides which refused clients get an RST or an ICMP error. output/reject.h sends these answers. */
+/* Decides whether to answer a dropped packet with an RST or an ICMP error. */
 #ifndef WEIR_SELECT_REJECTION_H
 #define WEIR_SELECT_REJECTION_H
 
@@ -12,11 +12,9 @@ static __always_inline bool is_always_answered(enum reason reason)
 }
 
 /*
- * Whether to notify the sender of a dropped packet, by an RST or an ICMP error.
+ * Whether to answer a dropped packet with an RST or an ICMP error.
  *
- * REASON_NO_TARGET has two possible causes. Either the group has no usable target, or the packet belongs to a peer's
- * connection whose target this node does not know yet. In the second case, an RST would abort a working connection. So
- * this function calls select_slot() to confirm that no target is usable.
+ * REASON_NO_TARGET is checked again, because a peer's working connection can also cause it and must not be reset.
  */
 __noinline bool is_rejected(struct packet *packet, enum reason reason)
 {

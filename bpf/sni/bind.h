@@ -63,7 +63,7 @@ enum bind_step {
 
 #define READING_SECONDS 10 /* the minimum time that a client gets to send the server name; see reading_timeout() */
 #define PARTIAL_HELLO_SECONDS 7 /* extra seconds for a client to finish a partial ClientHello; see reading_timeout() */
-#define REPLAYS_PER_SECOND 5 /* 1/5 s (Linux's minimum RTO) passes before data is first resent to a target */
+#define REPLAYS_PER_SECOND 5 /* the first retransmission comes after 1/5 s, as in Linux */
 
 static __always_inline enum bind_step bind_drop(struct hello_scratch *binding, enum reason reason)
 {
@@ -96,10 +96,7 @@ static __always_inline struct hello *current_hello(const struct hello_scratch *b
 	return binding ? hello_at(binding->hash, binding->way) : NULL;
 }
 
-/*
- * Returns the timeout for a client that has sent only part of its ClientHello, in jiffies since the end of the TCP
- * handshake. It is longer than hello->timeout, which applies to clients that have sent nothing.
- */
+/* A client gets extra time once it starts sending its ClientHello. Returns the extended timeout, in jiffies. */
 static __always_inline __u32 reading_timeout(const struct hello *hello, const struct settings *settings)
 {
 	__u32 timeout = hello->timeout + PARTIAL_HELLO_SECONDS * settings->hz, least = READING_SECONDS * settings->hz;

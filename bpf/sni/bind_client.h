@@ -20,10 +20,7 @@ __noinline bool is_source_limited(struct scratch *scratch, enum limit_action act
 	return scratch && settings->flags & SETTINGS_LIMIT_SOURCES && !limit_source(&scratch->entry, settings, action);
 }
 
-/*
- * Whether this SYN is a late duplicate from a completed handshake. Searches the pending SNI connections (struct hello).
- * The search is read-only, so it takes no lock.
- */
+/* Whether this SYN is a late duplicate from a completed handshake. Needs no lock. */
 __noinline bool is_duplicate_syn(struct hello_scratch *binding)
 {
 	const struct hello *hello;
@@ -36,11 +33,7 @@ __noinline bool is_duplicate_syn(struct hello_scratch *binding)
 	return hello && hello->cookie == binding->out.sequence && hello->first == binding->in.sequence + 1;
 }
 
-/*
- * Sets FLOW_REOPENING on an existing flow when a new SYN arrives with the same addresses and ports. The flow is not
- * ended yet, because the SYN may be forged. match_cookie() checks the client's next segments to decide whether the
- * client has really opened a new connection.
- */
+/* Marks an existing flow as having seen a new SYN. The flow stays open, because the SYN may be forged. */
 static __always_inline void flag_reopening(struct flow_entry *entry, struct hello_scratch *binding)
 {
 	int id = flow_find(entry, DIRECTION_FORWARD, CONFIRMED | GUESTS | SHADOWED);
@@ -128,10 +121,8 @@ static __always_inline bool is_keepalive(const struct hello *hello, const struct
 }
 
 /*
- * Whether to drop a client's segment whose sequence numbers do not fit this connection. That depends on the stage:
- * - The target has not answered a SYN yet: drop the segment.
- * - Weir is sending the client's buffered data to the target: drop only an RST, since it would end the flow.
- * - The connection is fully set up: drop nothing.
+ * Whether to drop a segment with unexpected sequence numbers. Such a segment could disturb a connection that is still
+ * being set up.
  */
 static __always_inline bool blocks_foreign(const struct hello *hello, const struct segment *segment)
 {
@@ -142,18 +133,11 @@ static __always_inline bool blocks_foreign(const struct hello *hello, const stru
 enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the cookie is valid, and the segment opens a new connection */
-	/*
-	 * The segment seems to have a valid SYN cookie, but has arrived ahead of the connection's first segment. Weir
-	 * drops it, because the cookie check is too weak for a later segment: it accepts any of HELLO_ROOM sequence
-	 * numbers, whereas a first segment must match exactly one.
-	 */
+	/* The segment is out of order, so its cookie cannot be checked reliably. Weir drops it. */
 	COOKIE_LATER_SEGMENT,
 };
 
-/*
- * Whether the target may have closed this flow's socket. A segment from the same client port may then belong to a new
- * connection. Forwarding it on the old flow would make the target answer with an RST.
- */
+/* Whether the target may already have closed its socket. */
 static __always_inline bool target_may_have_closed(const struct flow *flow)
 {
 	return flow->state == FLOW_CLOSING || flow->state == FLOW_GUEST_CLOSING || flow->flags & FLOW_RESET;
@@ -179,12 +163,7 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
-	/*
-	 * FLOW_REOPENING means that a new SYN has arrived on this flow, so the client seemed to be reconnecting. But a
-	 * new connection would still be within its first HELLO_ROOM bytes. A segment beyond that shows that the client
-	 * is still using the old connection, so clear the flag. Keep the flag after a FIN or an RST, because the
-	 * segment may then just be late.
-	 */
+	/* The client is still using its old connection, so clear FLOW_REOPENING. */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
 	if (flow && !(flow->flags & FLOW_REOPENING && target_may_have_closed(flow)))
@@ -192,7 +171,7 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 	return offset <= HELLO_ROOM ? COOKIE_LATER_SEGMENT : COOKIE_NONE;
 }
 
-/* Finds the pending connection (struct hello) or the flow for a client's non-SYN segment, and returns the next step. */
+/* Finds the connection that a client's segment belongs to. Not used for SYNs. */
 __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scratch *binding)
 {
 	struct hello *hello = current_hello(binding);
@@ -211,10 +190,7 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 		return is_source_limited(scratch, LIMIT_TAKE) ? bind_drop(binding, REASON_SOURCE_LIMITED) :
 								BIND_OPEN_HELLO;
 	if (!hello && was_evicted(binding->hash, &binding->in)) {
-		/*
-		 * The connection's state (struct hello) was evicted, so reset the connection. First remove any
-		 * half-open flow, because its timeout would wrongly count as a failure of the target.
-		 */
+		/* Remove the half-open flow too, or it would time out and count as a target failure. */
 		record_remove(&scratch->entry, HALF_OPEN);
 		return bind_reset(binding, REASON_CONNECTION_UNKNOWN);
 	}
@@ -223,10 +199,7 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 	return BIND_BALANCE;
 }
 
-/*
- * Removes the half-open and replicated records of an earlier connection with the same addresses and ports. Otherwise a
- * reply on the new connection could match a replicated record, and this node would revive the earlier connection.
- */
+/* Removes records left by an earlier connection on the same ports, so that new replies cannot match them. */
 static __always_inline void remove_previous_records(struct hello *hello, struct flow_entry *entry)
 {
 	if (record_peek(entry, DIRECTION_FORWARD, GUESTS | SHADOWED)) {
@@ -262,10 +235,8 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the SNI timers. A BPF timer cannot send packets, so Weir instead keeps a clone of this packet circling
-	 * through a veth pair, and checks for timeouts on each round (see tick.h).
-	 *
-	 * The clone is also the template for the segments that the timers send, so it must not have IP options.
+	 * If this packet has no IP options, use a clone of it to drive the SNI timeouts. A BPF timer would not do,
+	 * because it cannot send packets. See tick.h.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);
@@ -284,11 +255,7 @@ static __always_inline enum bind_step abort_hello(struct hello *hello, struct he
 	return bind_reset(binding, reason);
 }
 
-/*
- * Expires a half-open flow when Weir gives up connecting to its target. The flow is backdated, so that the expiry timer
- * removes it and reports the failed handshake. Otherwise the flow would linger and delay a drain of the target, because
- * each retransmitted SYN has restarted its timeout.
- */
+/* Backdates a half-open flow, so that the expiry timer removes it and reports a failed handshake. */
 static __always_inline void time_out_handshake(struct flow_entry *entry, const struct settings *settings)
 {
 	if (!record_peek(entry, DIRECTION_FORWARD, IN_HANDSHAKE))

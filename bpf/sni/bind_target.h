@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Handles a target's packets while SNI routing is still connecting to that target; see bind.h.
+ * The target side of SNI routing. Weir has sent a SYN to the target. This code handles the answer, and then sends the
+ * client's buffered data.
  *
- * At this point, Weir has buffered the client's first bytes, read the server name from them, and sent a SYN to the
- * target. When the SYN-ACK arrives, Weir forwards the buffered bytes by injecting them at ingress, as if the client had
- * just sent them. Waiting for the SYN-ACK delays each TLS handshake by one round trip to the target.
- *
- * All functions here expect a copy of the packet's half-open flow in scratch->entry.
+ * Callers must first copy the flow to scratch->entry.
  */
 #ifndef WEIR_SNI_BIND_TARGET_H
 #define WEIR_SNI_BIND_TARGET_H
@@ -19,8 +16,8 @@
 #include "sni/route_mark.h"
 
 /*
- * Confirms the flow (marks it as established). "fins" has a flag for each side that has already sent a FIN. Returns
- * false on a conflict with another flow, for example a flow from the same client port to the same target.
+ * Marks the flow as established. Returns false if it conflicts with another flow. "fins" says which sides have already
+ * sent a FIN.
  */
 static __always_inline bool confirm_spliced(struct scratch *scratch, __u8 fins)
 {
@@ -31,10 +28,8 @@ static __always_inline bool confirm_spliced(struct scratch *scratch, __u8 fins)
 }
 
 /*
- * Whether the target's packet acknowledges the SYN that Weir sent on the client's behalf.
- *
- * The expected ACK number is normally hello->first, the sequence number of the client's first byte. If Weir inserts a
- * PROXY header before that byte, the expected number is lower by the header's length.
+ * Whether the target's packet acknowledges Weir's SYN. The SYN's sequence number was lowered to make room for any PROXY
+ * header.
  */
 static __always_inline bool acknowledges_syn(struct scratch *scratch, const struct hello_scratch *binding,
 					     const struct hello *hello)
@@ -42,13 +37,7 @@ static __always_inline bool acknowledges_syn(struct scratch *scratch, const stru
 	return binding->in.acknowledgment + header_length(&scratch->entry) == hello->first;
 }
 
-/*
- * Whether Weir itself must deliver bytes to the target: a PROXY header, or client data that Weir has already
- * acknowledged.
- *
- * If these bytes are lost, only Weir can retransmit them. So it keeps the flow half open until the target has
- * acknowledged them.
- */
+/* Whether there are bytes that only Weir can retransmit: a PROXY header, or client data that Weir has acknowledged. */
 static __always_inline bool has_pending_bytes(const struct hello *hello, const struct flow *flow)
 {
 	return hello->owed || flow->mode & MODE_PROXY;
@@ -65,11 +54,7 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 			note_retried_refusal(&scratch->entry);
 			hello->tries = 0;
 			hello_set_timer(hello, jiffies());
-			/*
-			 * The target refused the connection, so try the next target. The code that sends the SYN runs
-			 * only when a segment from the client arrives. To trigger it now, inject an empty segment that
-			 * appears to come from the client.
-			 */
+			/* Try the next target. Injecting an empty client segment triggers the new SYN. */
 			hello_inject(context, hello, hello->spans[0].to, 0);
 			return bind_drop(binding, REASON_SYN_REFUSED);
 		}
@@ -86,11 +71,8 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 	    is_direct_reply(context, &scratch->packet))
 		return BIND_BALANCE;
 	/*
-	 * The target did not accept our SYN, because it still has an old connection from this client port, usually in
-	 * TIME-WAIT. Send an RST to end the old connection (RFC 9293 section 3.5.1).
-	 *
-	 * The next SYN should then succeed, so make the first retransmission at once. Later ones keep their normal
-	 * delay.
+	 * The target still has an old connection from this client port. Reset that connection (RFC 9293 section 3.5.1).
+	 * If this was our first SYN, retry at once.
 	 */
 	if (hello->tries == 1)
 		hello_set_timer(hello, jiffies());
@@ -98,11 +80,8 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 }
 
 /*
- * Whether this packet from the target is enough to mark the flow as established. Without the PROXY protocol, any packet
- * is enough.
- *
- * With the PROXY protocol, the target must acknowledge the PROXY header or send an RST. A client could forge such a
- * packet, so it counts only if it arrives on the interface that leads to the target.
+ * Whether this packet from the target lets us mark the flow as established. With the PROXY protocol, it must be an ACK
+ * of the PROXY header, or an RST. A client could forge these, so we also check the incoming interface.
  */
 static __always_inline bool may_confirm(hook_context *context, struct scratch *scratch, const struct segment *segment)
 {
@@ -172,8 +151,8 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	if (!has_pending_bytes(hello, &entry->flow))
 		return REASON_NONE; /* no record_write() needed: splice_flow() stores the flow as established */
 	/*
-	 * Remove any closing flow that connects the same client address and port to this target through another VIP.
-	 * The target's replies do not contain the VIP, so they would match that old flow instead of the new one.
+	 * The client may have just used the same port to reach this target through another VIP. Remove that old flow,
+	 * so that replies match the new one.
 	 */
 	resolve_conflicts(entry);
 	hello_enter(hello, STAGE_REPLAYING);
@@ -182,12 +161,8 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 }
 
 /*
- * Remembers the MSS and SACK support that a target announces in its SYN-ACK.
- *
- * With SNI routing, Weir must answer a client's SYN before it has chosen a target. So it offers the client the options
- * that the targets announced on earlier connections; see offer.h.
- *
- * Returns true if the current client may have been offered a larger MSS than its target accepts.
+ * Remembers a target's MSS and SACK options, so that we can offer them to future clients. Returns true if the MSS
+ * offered to the current client may have been too large.
  */
 __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 {
@@ -198,9 +173,8 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * If the target's MSS is small, Weir lowers the MSS that it offers to clients. That is too late for this client
-	 * if its handshake came first. The time of the handshake is not stored, so assume the worst case: every step of
-	 * the connection setup took its full timeout.
+	 * If we lowered our MSS only recently, this client may still have the old value. "Recently" means within the
+	 * longest time that connection setup can take.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +
@@ -263,8 +237,8 @@ __noinline enum bind_step replay_hello(hook_context *context, struct hello_scrat
 }
 
 /*
- * Sends the client an ICMP "too big" error (RFC 1191), to lower its MSS to the target's. Weir had advertised a larger
- * MSS, and the target may silently drop oversized segments.
+ * We advertised a larger MSS to the client than the target accepts. Correct that with an ICMP "too big" error (RFC
+ * 1191).
  */
 __noinline enum bind_step report_mss(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Finds the server name in a TLS ClientHello (RFC 8446 section 4.1.2, RFC 6066 section 3). The parser reads one byte at
- * a time and skips the fields that it does not need. So TLS records and TCP segments may end anywhere, and parsing
- * resumes when more bytes arrive.
+ * Finds the server name in a TLS ClientHello (RFC 8446 section 4.1.2, RFC 6066 section 3). The input may arrive in
+ * pieces of any size.
  */
 #ifndef WEIR_SNI_CLIENT_HELLO_H
 #define WEIR_SNI_CLIENT_HELLO_H
@@ -21,8 +20,8 @@
 #define NAME_MAX_BYTES 254 /* including a trailing dot */
 
 /*
- * The parser's functions return READ_CONTINUE (continue), READ_MORE or an enum hello_outcome. In this file, HELLO_ROUTED only
- * means that a server name was found. Whether a route matches the name is decided later.
+ * Return values for "parsing is not finished". They are negative, so that they differ from the final results in enum
+ * hello_outcome.
  */
 #define READ_CONTINUE -1
 #define READ_MORE -2 /* the parser needs more bytes from the client */
@@ -134,8 +133,8 @@ static __always_inline int read_record_header(struct hello_reader *reader, __u8 
 }
 
 /*
- * Appends a byte to the server name, or returns false if the byte is invalid. For example, NUL is invalid because it
- * would truncate the name, and "*" is invalid because it would match a wildcard route literally.
+ * Appends a byte to the server name. Returns false if the byte is not allowed in a name. "*" is refused because it
+ * would match a wildcard route.
  */
 static __always_inline bool read_name(struct hello *hello, __u8 byte)
 {
@@ -211,10 +210,7 @@ __noinline int hello_read(struct hello *hello)
 	return result;
 }
 
-/*
- * Whether any part of the ClientHello has arrived. An upstream load balancer may send a PROXY header first. Once that
- * header is complete, its bytes do not count.
- */
+/* Whether any part of the ClientHello has arrived. */
 static __always_inline bool hello_has_begun(const struct hello *hello)
 {
 	__u32 beyond_gaps = 0;
@@ -225,8 +221,8 @@ static __always_inline bool hello_has_begun(const struct hello *hello)
 }
 
 /*
- * Copies the server name into a map key, skipping the name's first "from" bytes. The name is padded with zeros, so a
- * fixed-size copy of whole words is safe.
+ * Copies the server name into the key, starting at offset "from". The name is zero-padded, so a fixed-size copy is
+ * safe.
  */
 static __always_inline void name_copy(struct sni_key *key, const struct hello *hello, __u8 from)
 {

@@ -26,11 +26,8 @@
 #define COOKIE_SACK 16
 
 /*
- * Returns the client's approximate MSS from a SYN cookie. This is the fallback if the exact MSS is no longer cached;
- * see exact_mss_slot().
- *
- * Three bits of the cookie select one of eight values. The lowest, 48, is the smallest MSS that Linux sends. The values
- * are packed into two integers, because an array would need an extra BPF map.
+ * Decodes the client's approximate MSS from a SYN cookie. The eight possible values are packed into integers, because
+ * an array would need a BPF map.
  */
 static __always_inline __u32 cookie_mss(__u32 cookie)
 {
@@ -51,11 +48,8 @@ static __always_inline __u32 cookie_scale(__u32 cookie)
 }
 
 /*
- * Returns how often SYN cookies change, in jiffies. Cookies from the current and the previous period are valid.
- *
- * A ClientHello can arrive when Weir has no record of its connection, because the handshake's final ACK was lost or the
- * record was evicted. Weir then relies on the cookie. So the period must be at least as long as the ClientHello
- * timeout.
+ * Returns the minimum lifetime of a SYN cookie, in jiffies. A cookie must stay valid for as long as we wait for the
+ * ClientHello.
  */
 static __always_inline __u32 cookie_period(__u32 hello_timeout, const struct settings *settings)
 {
@@ -97,7 +91,7 @@ static __always_inline __u64 *exact_mss_slot(__u32 cookie)
 	return set ? &set->exact_mss[(cookie >> 8) / HELLO_SETS % HELLO_EXACT_MSS] : NULL;
 }
 
-/* Returns the client's MSS for a SYN cookie. On a cache miss, uses the rounded-down MSS in the cookie. */
+/* Returns the client's exact MSS if it is cached, or else the approximate MSS from the SYN cookie. */
 static __always_inline __u32 cookie_client_mss(__u32 cookie)
 {
 	const __u64 *slot = exact_mss_slot(cookie);
@@ -122,15 +116,8 @@ static __always_inline __u32 cookie_make(struct flow_key *key, const struct segm
 }
 
 /*
- * Returns a segment's offset in the client's byte stream. This needs no connection state, because the segment
- * echoes Weir's SYN cookie, and the cookie encodes the sequence number at which the stream starts:
- *
- *   cookie = segment's acknowledgment number - 1
- *   start  = (cookie >> 8) - keyed hash
- *   offset = segment's sequence number - start    (modulo 2^24)
- *
- * The result also validates the cookie of a client's first segment. A valid cookie gives the offset 0, and an
- * invalid cookie gives a random 24-bit number.
+ * Checks a segment's SYN cookie. If the cookie is valid, returns the number of bytes that the client sent before this
+ * segment. Otherwise the result is a random 24-bit number.
  */
 static __always_inline __u32 cookie_offset(struct flow_key *key, const struct segment *segment, __u32 period)
 {

@@ -140,11 +140,8 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot in which Weir remembers an evicted connection. The slot holds the connection's SYN cookie, or 0.
- *
- * Evicting a connection discards its buffered bytes. If Weir has already acknowledged those bytes, the client will not
- * resend them, and would hang. The saved cookie lets Weir recognize the client's next segment and reset the connection
- * instead.
+ * An evicted connection has lost data, so its next segment must get an RST. To recognize that segment, Weir saves the
+ * connection's SYN cookie in this slot.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -160,10 +157,8 @@ static __always_inline bool was_evicted(__u32 hash, const struct segment *segmen
 }
 
 /*
- * Allocates and clears an entry for a connection. Returns the entry's position in its hash bucket.
- *
- * "way" must be the result of hello_find(). If that call found an entry for the connection, the entry is reused.
- * Otherwise this function takes the oldest free entry, or evicts the oldest connection if the bucket is full.
+ * Allocates a cleared entry for a connection, and returns its index in the bucket. May evict the oldest connection.
+ * Pass the result of hello_find() as "way".
  */
 __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 {
@@ -175,11 +170,7 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 		return HELLO_WAYS;
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
-	/*
-	 * When a connection is evicted from this table, its buffered data is lost, so Weir marks it to be reset (see
-	 * eviction_note()). If this connection has such a mark, clear it: the client is sending its data again from the
-	 * start, so nothing is missing.
-	 */
+	/* The connection starts again from its first byte, so forget any earlier eviction. */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;
 	hello_end(hello, way < HELLO_WAYS ? HELLO_ABANDONED : HELLO_EVICTED);
@@ -230,10 +221,7 @@ __noinline bool hello_copy(hook_context *context, struct hello *hello, __u32 fro
 					    at_most(length - 1, HELLO_PART - 1) + 1);
 }
 
-/*
- * Buffers the new bytes of a segment. Bytes that the parser may already have read are never overwritten. Returns false
- * if the new bytes could not be stored. In that case the client must retransmit them.
- */
+/* Adds a segment's new bytes to the buffer. Returns false if they could not be stored. */
 __noinline bool hello_buffer(hook_context *context, struct hello *hello, struct segment *segment)
 {
 	__u32 begins, from, to;

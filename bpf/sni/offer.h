@@ -40,11 +40,9 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 }
 
 /*
- * Learns a target's MSS limit from its SYN-ACK, so that later clients are not offered a larger MSS. Returns whether the
- * SYN-ACK shows such a limit. Only an MSS below the Ethernet default counts.
+ * Remembers a target's unusually small MSS for future clients. Returns true if the MSS is such a limit.
  *
- * Some targets just echo the client's MSS. Learning from an echo would let one client lower the MSS for everyone. So
- * the target's MSS is ignored unless it is smaller than the client's.
+ * Some targets just echo the client's MSS, so only a smaller value counts.
  */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)
@@ -63,12 +61,10 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 }
 
 /*
- * Suspends SACK offers for a day if this SYN-ACK shows that the target declines SACK.
+ * Stops offering SACK for a day if the target declines it.
  *
- * Normally that is easy to see: Weir's SYN offered SACK, and the SYN-ACK omits it. But during a suspension, the SYN
- * offers no SACK, so the target has nothing to decline. Window scaling then serves as a substitute, because a Linux
- * target that uses SYN cookies declines both options. If the SYN-ACK declines window scaling, the suspension starts
- * over.
+ * Linux with SYN cookies declines SACK and window scaling together. So the pause is extended as long as the target
+ * declines window scaling.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)

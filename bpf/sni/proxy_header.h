@@ -25,10 +25,7 @@ static __always_inline bool may_begin_proxy_header(__u8 byte)
 	return byte == PROXY_V1_SIGNATURE[0] || byte == PROXY_V2_SIGNATURE[0];
 }
 
-/*
- * Whether "byte" differs from signature[index]. The loop packs the signature into two integers at compile time.
- * Indexing the string directly would need an extra read-only BPF map.
- */
+/* Whether byte != signature[index]. Avoids indexing the string at run time, which would need another BPF map. */
 static __always_inline bool breaks_signature(const char *signature, __u32 length, __u32 index, __u8 byte)
 {
 	__u64 low = 0, high = 0;
@@ -40,10 +37,8 @@ static __always_inline bool breaks_signature(const char *signature, __u32 length
 }
 
 /*
- * Parses the next byte of a PROXY header. As soon as the header's length is known, moves reader->at past the header and
- * returns PROXY_HEADER_COMPLETE.
- *
- * A version 2 header states its length near the start, so it can be reported as complete before all of it has arrived.
+ * Parses one byte of a PROXY header. Once the header's length is known, skips the rest and returns
+ * PROXY_HEADER_COMPLETE.
  */
 static __always_inline enum proxy_header proxy_header_read(struct hello_reader *reader, __u8 first_byte, __u8 byte)
 {

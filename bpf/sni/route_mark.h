@@ -26,10 +26,7 @@ static __always_inline __u64 route_hash(const struct sni_key *key)
 }
 
 /*
- * Records a half-open flow's SNI route, for display in connection listings. The entry stays valid after the handshake.
- *
- * Set the flow's sequence offset before this call. The offset is mixed into the entry, so that a later flow with the
- * same id does not inherit the route.
+ * Records a flow's SNI route, for display in connection listings. The caller must set the flow's sequence_offset first.
  */
 static __always_inline void route_mark(struct flow_entry *entry, __u64 route)
 {

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Reads the TCP segments of a connection that has no target yet, and writes the segments that this host sends on behalf
- * of either end. A BPF program cannot allocate a packet, so each new segment overwrites the packet that has just
- * arrived.
+ * Parses and builds TCP segments for SNI routing. BPF cannot allocate packets, so each new segment overwrites the
+ * received packet.
  */
 #ifndef WEIR_SNI_SEGMENT_H
 #define WEIR_SNI_SEGMENT_H
@@ -127,14 +126,11 @@ static __always_inline bool tags_push(hook_context *context, const struct arriva
 }
 
 /*
- * Resizes the packet to "length" bytes, and cancels any pending checksum offload.
+ * Resizes the packet to "length" bytes, or as close as the kernel allows. "transport" is the offset of the transport
+ * header.
  *
- * The kernel cancels the offload as a side effect when the start of the transport header is cut out. So the first
- * bpf_skb_adjust_room() cuts out those bytes. The second call restores the packet's size, because the final resize
- * would otherwise fail on older kernels.
- *
- * "transport" is the offset of the transport header. If the kernel refuses to shrink the packet below that offset, the
- * packet is left "transport" bytes long.
+ * The first bpf_skb_adjust_room() makes the kernel cancel any pending checksum offload. The second restores the size,
+ * or the resize would fail on older kernels.
  */
 __noinline bool buffer_resize(hook_context *context, __u32 transport, __u32 length)
 {

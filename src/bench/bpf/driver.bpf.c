@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Runs the program under test on a series of packets, which a struct plan describes. The packet's header is rewritten
- * before each run, because BPF_PROG_TEST_RUN does not undo the previous run's changes. To measure this overhead and
- * subtract it, the benchmark also runs an empty program, `nothing`.
+ * Feeds generated packets to the BPF program under test. To find the driver's own overhead, the benchmark also measures
+ * an empty program.
  */
 #include "plan.h"
 
@@ -75,15 +74,8 @@ int drive(struct xdp_md *context)
 	if (!plan)
 		return XDP_ABORTED;
 	/*
-	 * Prepare the next packet, and tail-call the program that is being measured. The kernel reuses one buffer
-	 * for all runs, so the buffer still holds the output of the previous run.
-	 *
-	 * 1. Restore the packet's start offset, in case IPv4/IPv6 translation has moved it. This is done for every
-	 *    program, so that all measurements include the same overhead.
-	 * 2. In the mode SOURCES_RECORD, save the NAT source address and port of the previous output. The previous
-	 *    run could not save them, because a tail call does not return.
-	 * 3. Write the next packet.
-	 * 4. In the mode SOURCES_REPLY, set its destination to an address and port that were saved earlier.
+	 * Write the next packet, and jump to the program under test. The buffer still holds the previous run's output,
+	 * so restore its length first.
 	 */
 	if (!bpf_xdp_adjust_head(context, (int)(context->data_end - context->data) - FRAME_BYTES) &&
 	    (plan->sources != SOURCES_RECORD || copy_source(plan, context, 0)) &&

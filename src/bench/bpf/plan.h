@@ -24,18 +24,18 @@ enum pick {
 };
 
 /*
- * Lets driver.bpf.c simulate a target's replies. A reply must go to the NAT source address and port that the
- * benchmarked program chose for the flow. So the driver first records this choice from a forwarded packet.
+ * The benchmark simulates replies in two passes. First it records the source address and port that NAT chose. Then it
+ * sends replies there.
  */
 enum sources {
 	SOURCES_IGNORE = 0,
 	SOURCES_RECORD = 1, /* record the source address and port of the forwarded packet */
-	SOURCES_REPLY = 2, /* simulate a target's reply to the address and port saved by SOURCES_RECORD */
+	SOURCES_REPLY = 2, /* send a reply to the recorded address and port */
 };
 
 struct plan {
 	__u64 frame[FRAME_WORDS];
-	__u64 answer[FRAME_WORDS]; /* a reply of the same flow, sent after each frame */
+	__u64 answer[FRAME_WORDS]; /* the template for reply packets */
 	/* The offset in "frame" of the client's IPv4 address, or of the last word of its IPv6 address. */
 	__u32 address_at;
 	__u32 port_at; /* offset of the client's port */
@@ -47,10 +47,7 @@ struct plan {
 	__u32 interface; /* for generator.bpf.c: the outgoing interface */
 	/* The lowest client address (for IPv6, its last 32 bits), in host order. Further clients count up from it. */
 	__u32 client;
-	/*
-	 * The number of the flow for which the latest request packet was generated. The top bit (PLAN_ANSWERS) means
-	 * that this request still needs its reply.
-	 */
+	/* Remembers the flow of the last request, so that the reply can use the same flow. */
 	__u32 flow;
 	__u32 sources; /* enum sources */
 	__u32 pad;
@@ -112,10 +109,8 @@ static __always_inline int plan_fill(struct plan *plan, const struct xdp_md *con
 }
 
 /*
- * Writes the headers of the next test frame into the packet buffer. They must be rewritten each time, because the
- * program under test may change them. Returns false if the packet is too short.
- *
- * "words" is the length to write, in 64-bit words. It must be a constant, and large enough to include the port numbers.
+ * Writes the next packet's headers, or returns false if they do not fit. "words" is their length in 64-bit words, and
+ * must be a constant.
  */
 static __always_inline int plan_write(struct plan *plan, const struct xdp_md *context, __u32 words, __be32 *client)
 {

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
-/*
- * Runs one step of the data path's flow expiry as a standalone BPF program. In production, the step is a BPF timer
- * callback. The benchmark cannot time a callback, because the kernel's run time statistics cover only programs.
- */
+/* Wraps flow expiry in a BPF program so that it can be timed. The kernel does not measure timer callbacks. */
 #include "weir_expire.bpf.c"
 
 SEC("tc")

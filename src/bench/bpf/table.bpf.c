@@ -1,10 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
-/*
- * BPF programs that measure the cost of a flow table lookup, without any other packet processing. For comparison, they
- * also measure a plain hash map with two entries per flow.
- *
- * Before a measurement, the table is filled with flows whose idle times simulate steady traffic.
- */
+/* Benchmarks flow table lookups against a plain BPF hash map. */
 /* Most functions of hook/hook.h are declared but not defined here, which is harmless because nothing calls them. */
 #pragma clang diagnostic ignored "-Wundefined-internal"
 #include <stdbool.h>
@@ -95,10 +90,7 @@ static __always_inline void begin(struct walk *walk)
 	entry->flow.address = address_word(entry->addresses.target);
 }
 
-/*
- * Adds a full NAT flow. Derives the NAT source address and port from the flow's number, so that the benchmark can
- * generate matching replies. flow.source is a 1-based index in the map "sources".
- */
+/* Adds a full NAT flow. Its source address and port are predictable, so the benchmark can build replies to it. */
 static __always_inline bool add_translated(struct flow_entry *entry, __u32 number)
 {
 	struct port_key key;
@@ -280,12 +272,7 @@ static int age(void *map, const void *key, struct flow_bucket *bucket, struct ag
 	return 0;
 }
 
-/*
- * Backdates each flow's timestamp by a random time below 0.5 s, to imitate steady traffic.
- *
- * The data path refreshes each flow's timestamp once per second. If all flows started with the same timestamp, these
- * refreshes would come in bursts. With backdating, they are spread out, and begin 0.5 s into the run.
- */
+/* Gives each flow a random age of up to 0.5 s, to imitate steady traffic. */
 SEC("xdp.frags")
 int age_flows(struct xdp_md *context)
 {

@@ -133,10 +133,7 @@ static void measure(int connections, double seconds)
 
 	handshakes = bytes = 0;
 	run(connections, start_time + seconds);
-	/*
-	 * Wait for the pending handshakes: they have already used CPU time, so they must be counted too. Keep the wait
-	 * short, or one stalled handshake would distort the rate.
-	 */
+	/* Let the handshakes in progress finish. Limit the wait, so that a stalled one cannot skew the result. */
 	run(0, now() + seconds / 5);
 	printf("{\"seconds\": %f, \"machineSeconds\": %f, \"handshakes\": %ld, \"bytes\": %ld, ", now() - start_time,
 	       host_cpu_seconds() - cpu_start, handshakes, bytes);

@@ -41,7 +41,7 @@ SSL_CTX *context_new(enum kind kind, bool is_server);
 FILE *flight_open(int flight, const char *mode);
 void flights_load(void);
 
-/* Registers a connection with epoll. If context is NULL, the connection replays a recorded handshake. */
+/* Creates a connection and adds it to epoll. Pass a NULL context to replay recorded bytes instead of running TLS. */
 struct connection *connection_new(int socket, int poll, SSL_CTX *context, bool is_server);
 enum progress connection_handshake(struct connection *connection);
 void connection_close(struct connection *connection);

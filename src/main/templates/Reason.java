@@ -15,7 +15,7 @@ public enum Reason {
         PASSED,
         PASSED_REWRITTEN,
         DROPPED,
-        /** SNI routing consumed or answered the packet, for example to read the server name from a ClientHello. */
+        /** The SNI proxy handled the packet itself. */
         TAKEN;
 
         /** Returns the verdict's name as shown in metrics and {@code weir status}. */

@@ -35,15 +35,13 @@ public final class LoadBalancer implements Operations {
     }
 
     /**
-     * Starts a load balancer on this host. If a data path is already forwarding here, it keeps forwarding and only the
-     * differences are applied. Drains and forced health states of the previous process are restored. With health
-     * checks, the call returns when every target has a result, or after a minute. If the start fails, this host is left
-     * as it was.
+     * Starts a load balancer on this host, or takes over a running data path without interrupting traffic. Earlier
+     * drains and forced health states are restored. Waits up to a minute for the first health checks. A failed start
+     * leaves the host unchanged.
      *
-     * @throws ConfigException if the configuration is unsafe or too large for the data path
-     * @throws IllegalStateException if another load balancer uses the same pin path, in this or another process
-     * @throws DataplaneException if the kernel, the pin path or an interface prevents the start, or if the data path
-     *     cannot be attached to any listening interface
+     * @throws ConfigException if the configuration is unsafe or too large
+     * @throws IllegalStateException if another load balancer uses the same pin path
+     * @throws DataplaneException if the BPF programs cannot be loaded or attached
      */
     public static LoadBalancer start(Desired desired) {
         return new LoadBalancer(Node.startEmbedded(desired));
@@ -147,10 +145,7 @@ public final class LoadBalancer implements Operations {
         return node.metrics().text(Format.PROMETHEUS);
     }
 
-    /**
-     * Returns the metrics as a collector for the program's own {@link io.prometheus.client.CollectorRegistry}.
-     * Unregister the collector before closing the load balancer, or later scrapes of the registry fail.
-     */
+    /** Returns the metrics as a Prometheus collector. Unregister it before closing the load balancer. */
     public Collector collector() {
         return node.metrics().collector();
     }

@@ -106,7 +106,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void the_api_stats_and_cli_packages_do_not_use_engine_internals() {
+    void user_facing_packages_do_not_use_engine_internals() {
         assertUsesOnly(
                 inPackages("admin..", "api..", "stats..", "cli.commands.."),
                 inPackages("engine").or(inPackages("engine..").negate()));
@@ -163,10 +163,7 @@ class ArchitectureTest {
                 .isEmpty();
     }
 
-    /**
-     * Asserts that the package dependencies have no cycle. A package cannot be in a cycle if it uses no other package,
-     * or if no package uses it. Removing such packages repeatedly must leave the graph empty.
-     */
+    /** Asserts that there are no dependency cycles between packages. */
     private static void assertNoCycle(UnaryOperator<String> packageOfClass) {
         Map<String, Set<String>> graph = new HashMap<>();
         for (CompiledClass type : PRODUCT_CLASSES) {

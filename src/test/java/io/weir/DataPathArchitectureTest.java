@@ -142,8 +142,7 @@ final class DataPathArchitectureTest {
         command.addAll(List.of("-Wall", "-Wextra", "-Werror", "-Wno-unused-function", "-Wno-undefined-internal"));
         command.addAll(
                 List.of("-Ibpf", "-I/usr/include/" + Run.command("uname", "-m").strip() + "-linux-gnu", "-xc"));
-        // For speed, compile all headers in one process. clang starts a process for each ordinary file argument, so
-        // pass only the first header that way, and the rest with -Xclang. Each is still compiled separately.
+        // Pass the extra headers with -Xclang, so that one clang process compiles them all. This is faster.
         command.add("bpf/" + headers.getFirst());
         headers.stream().skip(1).forEach(header -> command.addAll(List.of("-Xclang", "bpf/" + header)));
         Run.command(command.toArray(String[]::new));

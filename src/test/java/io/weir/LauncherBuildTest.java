@@ -44,7 +44,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void a_build_without_clang_names_the_package_to_install(@TempDir Path directory) throws Exception {
+    void the_build_suggests_a_package_if_clang_is_missing(@TempDir Path directory) throws Exception {
         String script = """
                 ROOT=$1 TARGET=$1/target
                 find_clang() { return 1; }
@@ -84,7 +84,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void the_package_timestamp_is_the_commit_time_even_if_another_user_owns_the_checkout(@TempDir Path directory)
+    void the_commit_time_is_readable_when_another_user_owns_the_checkout(@TempDir Path directory)
             throws Exception {
         assumeTrue(LauncherTest.isRoot(), "chown requires root");
         String script = COMMIT_FUNCTION + """

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests {@code ./weir package}: its options, and how it checks that the packaged files will run on old systems. */
+/** Tests the options and portability checks of {@code ./weir package}. */
 class LauncherPackageTest {
 
     /**

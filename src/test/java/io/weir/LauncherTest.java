@@ -267,9 +267,8 @@ class LauncherTest {
         assertThat(checkTree(tree, sudo).output()).isEqualTo("built\n");
     }
 
-    /** The files belong to another user, but only root can enter their parent directory. */
     @Test
-    void the_launcher_lets_root_build_another_users_files_if_only_root_can_reach_them(@TempDir Path tree)
+    void the_launcher_trusts_files_that_only_root_can_reach(@TempDir Path tree)
             throws Exception {
         assumeTrue(isRoot(), "chown requires root");
         assertThat(checkTree(tree, "chown -R 1000:1000 $ROOT; chmod 700 $1").output())

@@ -133,7 +133,7 @@ class MaintainerScriptsTest {
     }
 
     @Test
-    void installing_the_package_does_not_interrupt_a_data_path_with_unpinned_tc_filters() throws Exception {
+    void installation_does_not_interrupt_running_tc_filters() throws Exception {
         Path records = Files.createDirectories(root.resolve("run/weir/data-paths"));
         String name = root.resolve("sys/fs/bpf/weir").toString().substring(1).replace("/", "%2f");
         Files.writeString(records.resolve(name), "namespace\t1\t\ninterface\teth0\t2\n");
@@ -157,8 +157,7 @@ class MaintainerScriptsTest {
 
     @Test
     void removing_and_purging_the_package_deletes_the_generated_networkd_files() throws Exception {
-        // The three weir-setup.conf files stand for files that Weir generated. Removing the package deletes only the
-        // one that assigns the VIP, and purging deletes the other two. weir.conf belongs to the operator and must stay.
+        // "remove" deletes only vipDropIn. "purge" deletes everything except operatorDropIn.
         Path vipDropIn = writeDropIn("network/eth0.network.d/weir-setup.conf", "[Address]\nAddress=192.0.2.80/32\n");
         Path operatorDropIn = writeDropIn("network/eth0.network.d/weir.conf", "[Network]\nAddress=192.0.2.81/32\n");
         Path pairDropIn = writeDropIn("network/eth1.network.d/weir-setup.conf", "[Network]\nKeepConfiguration=yes\n");
@@ -193,7 +192,7 @@ class MaintainerScriptsTest {
 
     @ParameterizedTest
     @CsvSource({"'', true", "';; ', false"})
-    void removing_the_package_honors_the_pin_path_setting_but_ignores_comments(String linePrefix, boolean isHonored)
+    void package_removal_uses_the_configured_pin_path(String linePrefix, boolean isHonored)
             throws Exception {
         Path pins =
                 Files.createDirectories(root.resolve("sys/fs/bpf/other/links")).getParent();

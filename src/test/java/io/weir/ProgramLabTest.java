@@ -33,7 +33,7 @@ class ProgramLabTest {
             "weir-test-program-" + ProcessHandle.current().pid();
     private static final Path BPF_ROOT = Path.of("/sys/fs/bpf", NAMESPACE);
 
-    /** The test's BPF pin directory. A bind mount makes it appear to Weir as /sys/fs/bpf/weir. */
+    /** Where Weir pins its BPF objects during this test. */
     private static final Path PINS = BPF_ROOT.resolve("weir");
 
     private static final List<String> MINIMAL_CAPABILITIES =
@@ -102,7 +102,7 @@ class ProgramLabTest {
 
     @Test
     @Order(3)
-    void sigterm_detaches_the_data_path_if_the_on_stop_setting_is_detach() throws Exception {
+    void a_node_can_be_configured_to_detach_on_sigterm() throws Exception {
         assertThat(PINS).isDirectory();
         resizedNode.signal("TERM");
         assertThat(resizedNode.exitCode()).as(resizedNode.output()).isEqualTo(143);
@@ -122,10 +122,7 @@ class ProgramLabTest {
         }
     }
 
-    /**
-     * Starts Weir in the test's network namespace. Without a configuration file, Weir writes to /sys/fs/bpf and
-     * /run/weir. Private directories are mounted on both paths, to isolate the test from the host.
-     */
+    /** Starts Weir in the test's network namespace, with a private /run/weir and /sys/fs/bpf. */
     private static Program startWeir(String... arguments) throws IOException {
         String mounts = "mkdir -p /run/weir; mount --bind %s /run/weir; mount --bind %s /sys/fs/bpf; exec \"$@\""
                 .formatted(directory.resolve("run"), BPF_ROOT);

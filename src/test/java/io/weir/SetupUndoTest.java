@@ -88,7 +88,7 @@ class SetupUndoTest extends SwitchoverFixture {
             {:proxies [] :settings {:revisions true}}                                 | revisions running standby state
             {:proxies                                                                 | revisions running standby state
             """)
-    void setup_undo_renames_state_files_that_are_no_longer_needed(String originalConfig, String keptFiles)
+    void undoing_a_setup_renames_obsolete_state_files(String originalConfig, String keptFiles)
             throws IOException {
         write("weir/weir.edn", originalConfig);
         switchOver("--peer", "192.0.2.252", "--shared");
@@ -149,8 +149,8 @@ class SetupUndoTest extends SwitchoverFixture {
 
     @Test
     void undo_with_a_custom_etc_directory_keeps_the_state_files() throws IOException {
-        // The helper setup() passes a custom directory with --etc. Such a directory may hold another host's
-        // configuration, so --undo must skip its usual renaming of this host's state files.
+        // These tests run with --etc. That directory may be meant for another host, so undo must leave the local state
+        // alone.
         switchOver();
         Path revision = write("state/revisions/1", "past");
         assertThat(setup("--undo")).isZero();

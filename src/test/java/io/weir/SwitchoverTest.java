@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SwitchoverTest extends SwitchoverFixture {
 
     @Test
-    void setup_changes_keepalived_to_track_weir_instead_of_haproxy() throws IOException {
+    void weir_replaces_haproxy_in_the_keepalived_configuration() throws IOException {
         switchOver("--peer", "192.0.2.2", "--shared");
 
         String vipsCommand = "\"/usr/bin/bash -c '/usr/libexec/keepalived/weir-vips 192.0.2.80 2001:db8::80'\"";
@@ -235,7 +235,7 @@ class SwitchoverTest extends SwitchoverFixture {
     }
 
     @Test
-    void setup_does_not_use_up_the_join_token_if_the_file_to_import_is_unreadable() {
+    void a_failed_import_does_not_consume_the_join_token() {
         List<Object> tokens = new ArrayList<>();
         services = withOverride("join", arguments -> tokens.add(arguments[1]));
         assertThat(setup("--from", etc.resolve("none.cfg").toString(), "--join", "192.0.2.252", "--token", "00"))

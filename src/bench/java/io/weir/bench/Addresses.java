@@ -5,10 +5,10 @@ import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 
 /**
- * Generates the addresses of the benchmark flows. Flow n has the client address {@code client + n / 2^14} and the
- * client port {@code 1024 + n % 2^14}. The BPF packet generator (plan.h) uses the same formula.
+ * Gives each benchmark flow its own client address and port, in the same way as plan.h.
  *
- * @param family FAMILY_V4 or FAMILY_V6, as defined in bpf/abi/base.h
+ * @param family the IP version
+ * @param client the first client address
  */
 record Addresses(int family, byte[] client, byte[] vip, byte[] target) {
 

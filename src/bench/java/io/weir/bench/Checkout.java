@@ -15,7 +15,7 @@ record Checkout(Path root, String name) {
     static final Checkout WORKING_TREE =
             new Checkout(Path.of(System.getProperty("weir.root", ".")).toAbsolutePath(), "weir");
 
-    /** Returns the checkout in this directory. If it is a Git repository, it is named after its current commit. */
+    /** Opens a Weir source tree. Its name is the Git commit hash, if there is one. */
     static Checkout at(Path directory) {
         Path root = directory.toAbsolutePath();
         if (!Files.isRegularFile(root.resolve("weir")) || !Files.isExecutable(root.resolve("weir"))) {

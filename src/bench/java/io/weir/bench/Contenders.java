@@ -46,12 +46,12 @@ final class Contenders implements AutoCloseable {
         prototype.installFlows(connections);
     }
 
-    /** Spreads the last-seen times of the baseline program's flows over the last second, to simulate steady traffic. */
+    /** Makes the prototype's flows look recently used, as under steady traffic. */
     void agePrototype() {
         prototype.age();
     }
 
-    /** Returns a benchmark that compares Weir's flow table for this address family with the baseline's table. */
+    /** Returns the flow table benchmark for IPv4 or IPv6. */
     FlowTable table(Addresses addresses) {
         return new FlowTable((addresses.v4() ? v4 : v6)::map, Optional.of(prototype.entries()));
     }

@@ -49,10 +49,7 @@ interface ControlBenchmark {
         return Release.DCE33878;
     }
 
-    /**
-     * Returns the highest allowed ratio of a result to the baseline {@link #baselineRelease}'s result. For example, 0.5 allows
-     * at most half of the baseline. Returns empty if the row has no limit.
-     */
+    /** Returns the limit for a measurement, as a multiple of the baseline. Empty means no limit. */
     OptionalDouble maxRatio(String row, int size);
 
     /** Returns any performance goals that a result row must meet in addition to {@link #maxRatio}. */

@@ -15,11 +15,10 @@ import java.util.OptionalInt;
 import java.util.function.Consumer;
 
 /**
- * Runs a {@link ControlBenchmark} on this Weir build, and optionally on a second build. The two builds are measured
- * alternately. The same benchmark code measures both, so the second build need not contain the benchmark.
+ * Runs a control plane benchmark.
  *
- * @param baseline the second build
- * @param onlySize if present, only this workload size is measured
+ * @param baseline another Weir build to compare with
+ * @param onlySize restricts the run to one workload size
  */
 record ControlPart(ControlBenchmark benchmark, Optional<Baseline> baseline, OptionalInt onlySize) implements Part {
 
@@ -56,8 +55,7 @@ record ControlPart(ControlBenchmark benchmark, Optional<Baseline> baseline, Opti
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        // Check how much the run time grows when the input is ten times larger. For a size N, this map holds the
-        // earlier results for size N / 10.
+        // Keep the results, so that we can compare size 1,000 with size 100, and so on.
         Map<Integer, List<Row>> tenthSizeRows = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);
@@ -95,12 +93,9 @@ record ControlPart(ControlBenchmark benchmark, Optional<Baseline> baseline, Opti
     }
 
     /**
-     * Measures another Weir build once, and adds the result to {@code rounds}. A failure is normally tolerated, because
-     * the workload may be too large for an old build.
+     * Measures the other build once, and adds the result to {@code rounds}. Returns an error message, or "" on success.
      *
-     * @return the error message, or an empty string on success
-     * @throws IllegalStateException if the failed build is the baseline release. The performance goals cannot be
-     *     checked without its results
+     * @throws IllegalStateException if the run fails and a performance goal depends on it
      */
     private String measureBaseline(Checkout checkout, int size, Effort effort, List<List<Row>> rounds)
             throws Exception {

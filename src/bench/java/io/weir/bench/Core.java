@@ -8,11 +8,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Measures the CPU time that a benchmark uses on one core. The kernel charges packet processing to the sending thread
- * or to ksoftirqd, so this class adds up the CPU time of these two threads.
+ * Measures CPU time on one core: the calling thread plus ksoftirqd.
  *
- * @param usesWallClock true to measure wall-clock time instead. This is needed on a kernel with CONFIG_IRQ_TIME_ACCOUNTING,
- *     which leaves packet processing out of a thread's CPU time
+ * @param usesWallClock true to use elapsed time instead, for kernels that count interrupt time separately
  */
 record Core(int number, Path softirqSchedstat, boolean usesWallClock) {
 

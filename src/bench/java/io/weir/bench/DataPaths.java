@@ -13,11 +13,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Compares the time per packet of two Weir builds. The benchmark alternates between the builds every few milliseconds,
- * because the speed of a shared machine varies within seconds.
- *
- * <p>The memory placement of the BPF programs and maps changes the time by up to 15 %. So each build is started several
- * times, and each start gives one sample.
+ * Compares the time per packet of two Weir builds. To reduce noise, the builds take turns and are restarted several
+ * times.
  */
 record DataPaths(Checkout current, Checkout baseline) implements Part {
 

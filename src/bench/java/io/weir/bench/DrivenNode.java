@@ -141,9 +141,8 @@ final class DrivenNode implements AutoCloseable {
                 }
                 send(frameForFlow(Frame.toVip(addresses, Frame.ACK, 2, 1001), addresses, flow), clientIfindex);
             }
-            // The packet generator always overwrites an address and a port, at the two offsets given to Frame. This
-            // reply must keep its addresses and ports. So pass offsets inside the source MAC (6 and 10), where
-            // overwriting does no harm.
+            // The packet generator overwrites two fields of every frame. Point both at the source MAC (offsets 6 and
+            // 10), where that is harmless.
             return fromTarget(
                     new Frame(replyTo(forwarded, Frame.fromTarget(addresses, Frame.ACK, 1001, 2), addresses), 6, 10));
         });
@@ -153,9 +152,7 @@ final class DrivenNode implements AutoCloseable {
     List<Driver.Step> handshake(Addresses addresses) {
         Driver.Step syn = fromClient(Frame.toVip(addresses, Frame.SYN, 1, 0));
         Driver.Step ack = fromClient(Frame.toVip(addresses, Frame.ACK, 2, 1001));
-        // In full NAT, the target sends its SYN-ACK to the flow's NAT source address, which Weir has not chosen yet.
-        // Use the first one as a placeholder. The packet generator later replaces the placeholder's last 32 bits with
-        // those of the chosen address.
+        // In full NAT, this address is a placeholder. The packet generator fills in the address that Weir picks.
         byte[] source = mode == Mode.FULL_NAT
                 ? Addresses.bytes(sources(addresses).findFirst().orElseThrow())
                 : addresses.client();
@@ -165,10 +162,8 @@ final class DrivenNode implements AutoCloseable {
     }
 
     /**
-     * Opens {@code flows} connections, numbered from {@code firstFlow}. Returns the median nanoseconds per handshake.
-     *
-     * <p>Packets are injected one at a time, so that the TC program can be run after an XDP_PASS. Timing each packet
-     * adds overhead, so use the result only for comparisons.
+     * Opens connections one at a time, and returns the median nanoseconds per handshake. This includes timing overhead,
+     * so use it only for comparisons.
      */
     double measureSingleHandshakes(Addresses addresses, int firstFlow, int flows) throws Exception {
         Frame syn = Frame.toVip(addresses, Frame.SYN, 1, 0).withoutPayload(addresses);
@@ -178,8 +173,7 @@ final class DrivenNode implements AutoCloseable {
             double[] nanos = new double[flows];
             for (int i = 0; i < flows; i++) {
                 Forwarded forwardedSyn = forward(frameForFlow(syn, addresses, firstFlow + i), clientIfindex);
-                // Read the sequence number from the forwarded SYN, because Weir lowers it to make room for a PROXY
-                // header.
+                // The SYN-ACK must acknowledge the forwarded SYN, whose sequence number Weir may have changed.
                 long sequence = ByteBuffer.wrap(forwardedSyn.packet()).getInt(syn.portOffset() + 4);
                 Frame synAck = Frame.fromTarget(addresses, Frame.SYN | Frame.ACK, 1000, sequence + 1)
                         .withoutPayload(addresses);

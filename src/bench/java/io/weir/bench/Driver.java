@@ -38,9 +38,8 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * The number of flows in a batch. All flows of a batch send their first packet, then their second, and so on. Each
-     * batch has a fixed overhead of some milliseconds, so large batches are more efficient. However, a batch that is
-     * too large overflows the buckets of the flow table. The value must match TOGETHER in driver.bpf.c.
+     * The number of flows generated at a time. Too many would overflow the flow table's buckets. Must match TOGETHER in
+     * driver.bpf.c.
      */
     static final int BATCH_FLOWS = 2048;
 
@@ -96,9 +95,8 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * Attaches the packet generator, an XDP program, to an unused interface of the calling thread's namespace. This
-     * keeps the generator in the kernel's XDP dispatcher. Otherwise the kernel would add it before each test run and
-     * remove it afterwards, which takes tens of milliseconds.
+     * Attaches the packet generator to an idle interface, only to save time. Otherwise the kernel would register and
+     * unregister the program for every test run.
      */
     BpfLink attachTo(int interfaceIndex) {
         return BpfLink.xdp(object.program("drive"), interfaceIndex, Xdp.Mode.NATIVE);
@@ -165,11 +163,7 @@ final class Driver implements AutoCloseable {
         return result.nanos();
     }
 
-    /**
-     * Whether a program returned the expected XDP action. XDP_TX is accepted in place of XDP_REDIRECT, because the
-     * benchmark injects some replies on the client-side interface. Such a reply leaves through the interface on which
-     * it arrived, so the program returns XDP_TX.
-     */
+    /** XDP_TX counts as XDP_REDIRECT, because both forward the packet. */
     private static boolean isExpectedAction(int action, int expected) {
         return action == expected || (expected == XDP_REDIRECT && action == XDP_TX);
     }

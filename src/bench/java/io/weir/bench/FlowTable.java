@@ -24,17 +24,7 @@ final class FlowTable implements AutoCloseable {
     /** The number of flows added or looked up per run of a BPF program. It must match table.bpf.c. */
     private static final int FLOWS_PER_RUN = 64;
 
-    /**
-     * The table to measure:
-     *
-     * <ul>
-     * <li>RECORD is Weir's flow table.
-     * <li>PAIR is the baseline, a hash map with two entries per flow.
-     * </ul>
-     *
-     * <p>Each constant names two BPF programs. The first only builds keys, and the second also looks them up. The
-     * difference between their run times is the cost of the lookups.
-     */
+    /** The table to measure: Weir's flow table (RECORD) or a plain hash map (PAIR). */
     enum Kind {
         RECORD("make_keys", "look_up"),
         PAIR("make_pair_keys", "look_up_pairs");
@@ -126,12 +116,10 @@ final class FlowTable implements AutoCloseable {
     }
 
     /**
-     * Adds established flows, either all to one target or spread over several.
+     * Adds established flows.
      *
-     * @param target the index of the single target; used only if {@code targets} is 0
-     * @param targets the number of targets to spread the flows over, starting with the first target
-     * @param jiffies the time of each flow's last packet
-     * @param customizer a callback that sets further fields of the flow record
+     * @param targets how many targets share the flows; 0 sends them all to {@code target}
+     * @param jiffies the flows' timestamp
      */
     void add(
             Addresses addressPlan,

@@ -127,8 +127,8 @@ final class Forwarding implements Part {
         }
 
         /**
-         * Compares Weir with nftables masquerading. The nftables rules spread the flows over four target ports. With
-         * only one target port, masquerading would run out of source ports, because all flows share one source address.
+         * Compares Weir with nftables masquerading. The rules use four target ports to avoid running out of source
+         * ports.
          */
         void compareMasquerade() throws Exception {
             router.shell(Router.BALANCER, """

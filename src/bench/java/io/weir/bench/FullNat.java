@@ -166,10 +166,7 @@ final class FullNat implements Part {
         return Http.row(name, "requests a second", results, WrkLoad.Result::perSecond);
     }
 
-    /**
-     * Starts Weir in full NAT mode, in the lane's network namespace. The lane's role ("native" or "tc") is used as the
-     * :xdp-mode setting.
-     */
+    /** Starts Weir in full NAT mode. */
     private static WeirProcess startWeir(Site site, Site.Lane lane) {
         String proxy =
                 "{:name \"p%2$d\" :mode :full-nat :listen {:interfaces [\"client0\"] :address \"%1$s\" :port %2$d :protocols [:tcp]}"

@@ -17,10 +17,7 @@ final class Handshakes implements Part {
     private static final int HANDSHAKE_PACKETS = 3;
     private static final int SINGLE_FLOWS = 200;
 
-    /**
-     * Multiplies the usual number of rounds. The configurations take turns, so with more rounds, background noise
-     * affects them more evenly.
-     */
+    /** This benchmark is sensitive to noise, so it runs three times the usual number of rounds. */
     private static final int ROUNDS_FACTOR = 3;
 
     /** Runs one benchmark round on a node, and returns the nanoseconds per handshake. */
@@ -50,8 +47,7 @@ final class Handshakes implements Part {
             List<Addresses> families = List.of(Addresses.V4, Addresses.V6);
             int singleFlows = rounds * SINGLE_FLOWS;
             for (Addresses addresses : families) {
-                // Skip the flow numbers that measureSingleHandshakes() uses below. Otherwise both measurements would
-                // use the same client addresses and ports.
+                // Skip ahead, so that the two measurements use different flows.
                 driver.resumeAfter(singleFlows);
                 Row row = measureInterleaved(
                         "in batches, v" + addresses.family(),

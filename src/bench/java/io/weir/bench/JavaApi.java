@@ -84,7 +84,7 @@ final class JavaApi implements ControlBenchmark {
         };
     }
 
-    /** Builds the report rows. {@code millis[i]} is the duration of a change of kind {@code i % KINDS.size()}. */
+    /** Groups the timings by kind of change, and returns a report row for each kind, plus two summary rows. */
     private static List<Row> rows(double[] millis) {
         List<Row> rows = new ArrayList<>();
         int kinds = JavaChanges.KINDS.size();

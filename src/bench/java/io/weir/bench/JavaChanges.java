@@ -12,8 +12,8 @@ import java.util.StringJoiner;
 import java.util.function.IntConsumer;
 
 /**
- * Defines the configuration changes that the benchmark applies to {@link LargeConfig#large}. The main method applies
- * them through the Java API. This class may use only the public API, because it is also run against earlier releases.
+ * The configuration changes that the benchmark times. Use only the public API here, because this class also runs
+ * against older releases.
  */
 final class JavaChanges {
 

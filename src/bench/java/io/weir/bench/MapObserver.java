@@ -34,10 +34,7 @@ final class MapObserver implements AutoCloseable {
         return services.lookup(serviceKey(address), ServiceAbi.Service.LAYOUT.allocate(arena));
     }
 
-    /**
-     * Returns the offset of a listener's default Maglev table. When targets or weights change, Weir writes a new table
-     * at a different offset. So a new offset shows that the change has reached the data path.
-     */
+    /** Returns the offset of a listener's Maglev table. The offset changes whenever Weir rebuilds the table. */
     long maglevTableOffset(String address) {
         return mappedGroups.readLong(2 * ServiceAbi.Service.GROUP.getInt(requireService(address)), 0);
     }

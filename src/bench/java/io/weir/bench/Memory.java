@@ -12,13 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.DoubleStream;
 
-/**
- * Measures the memory use of a busy node. The node has a full flow table, runs health checks, and serves Prometheus
- * scrapes and admin API requests. One run measured 203 MB with 1,000 targets.
- *
- * <p>To see how memory grows with the number of targets, use {@link ManyTargets}. Under its different workload, it
- * measured 145 MB with 100 targets and 190 MB with 1,600.
- */
+/** Measures the memory use of a busy node. For memory use per target, see {@link ManyTargets}. */
 final class Memory implements Part {
 
     private static final String WEIR = "weir";

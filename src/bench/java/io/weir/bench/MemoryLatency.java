@@ -16,11 +16,9 @@ import java.util.Arrays;
 import java.util.Random;
 
 /**
- * The latency of one read from main memory, measured by pointer chasing. No lookup in a large table can be faster, so
- * benchmarks use this latency as their default baseline.
+ * The latency of one read from main memory. Benchmarks use it as a unit of time.
  *
- * @param hugePages whether the measurement used huge pages. Without them, page table walks can double the latency in a
- *     virtual machine. The baseline is then too slow, and Weir looks too good in comparison
+ * @param hugePages whether huge pages were used; without them, the latency can double
  */
 record MemoryLatency(double nanos, boolean hugePages) {
 
@@ -60,10 +58,9 @@ record MemoryLatency(double nanos, boolean hugePages) {
     }
 
     /**
-     * Measures the latency of one read from a BPF array, in nanoseconds. This includes TLB misses, because BPF maps do
-     * not use huge pages.
+     * Measures one random read from a BPF array, in nanoseconds.
      *
-     * @param records the number of simulated flow records, which must be a power of two. Each is one cache line
+     * @param records how many cache lines to visit; must be a power of two
      */
     static double bpfArrayReadNanos(int bytes, int records) {
         int spacing = bytes / LINE_BYTES / records;
@@ -81,8 +78,7 @@ record MemoryLatency(double nanos, boolean hugePages) {
     }
 
     /**
-     * Links {@code count} numbers into one pseudo-random cycle, so that the CPU cannot prefetch the next cache line.
-     * This linear congruential generator visits every number if {@code count} is a power of two.
+     * Returns the next index in a pseudo-random order, to defeat CPU prefetching. {@code count} must be a power of two.
      */
     private static int successor(long number, int count) {
         return (int) ((number * 1_664_525 + 1_013_904_223) % count);
@@ -93,8 +89,7 @@ record MemoryLatency(double nanos, boolean hugePages) {
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         long offset = 0;
         for (int round = 0; round < ROUNDS; round++) {
-            // Measure CPU time, because other processes would inflate the elapsed time. Some performance goals are
-            // multiples of this measurement, so an inflated value would make them too easy to meet.
+            // Use CPU time, so that other processes do not inflate the result.
             long start = threads.getCurrentThreadCpuTime();
             offset = chasePointers(memory, offset);
             nanos[round] = (double) (threads.getCurrentThreadCpuTime() - start) / READS;

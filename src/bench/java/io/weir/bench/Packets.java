@@ -21,18 +21,10 @@ final class Packets implements Part {
     /** The number of new connections per measurement. It is kept small so that the flow tables never fill up. */
     private static final int NEW_CONNECTIONS = 10_000;
 
-    /**
-     * The TCP sequence offset and the target's window scale for the benchmark's SNI-routed flows. The scale differs
-     * from Weir's own, so that the benchmark includes the cost of converting each reply's window.
-     *
-     * <p>A scale is stored plus 1, so 8 stands for Linux's usual scale of 7.
-     */
+    /** Makes Weir rewrite TCP sequence numbers and window sizes, as it must for a real connection routed by SNI. */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
-    /**
-     * The performance goal for a packet that matches no listener. Handling the packet may take at most this fraction of
-     * the time of one main memory access. This unit makes the goal scale with the machine's speed.
-     */
+    /** Goal: passing an unrelated packet to the kernel costs at most 43% of one cache miss. */
     private static final double UNMATCHED_ACCESSES = 0.43;
 
     static final int XDP_PASS = 2;
@@ -237,7 +229,7 @@ final class Packets implements Part {
         contenders.requireOnly(Reason.NONE);
     }
 
-    /** Measures the extra time per packet that SNI routing and statistics each add to a plain connection. */
+    /** Measures the per-packet overhead of SNI routing and of statistics. */
     private void measureSniAndStats(
             Consumer<Row> rows,
             InterleavedRunner runner,
@@ -287,9 +279,8 @@ final class Packets implements Part {
 
     static InterleavedRunner.Variant establishedVariant(
             Addresses addresses, int program, Direction direction, int flows, Runnable refreshTimestamps) {
-        // A packet updates its flow's timestamp if the timestamp is over a second old. After a pause between runs,
-        // every flow would need that extra write, which distorts the result if there are many flows. So the
-        // callback refreshes all timestamps before each run.
+        // With many flows, refresh their timestamps before each run. Stale timestamps would cause extra writes and skew
+        // the result.
         return new InterleavedRunner.Variant(
                 Driver.Plan.of(addresses, direction.step(addresses), flows),
                 program,

@@ -16,10 +16,7 @@ final class PerDatagram implements Part {
 
     private static final int CONNECTIONS = 1 << 20;
 
-    /**
-     * The number of packets per burst. Bursts are short, so that noise affects the compared workloads equally. The
-     * flows of all bursts must also fit into one flow table.
-     */
+    /** Packets per burst. Keep it small, or the flow table fills up. */
     private static final int PACKETS = 2_000;
 
     private static final int ROUNDS_FACTOR = 5;

@@ -107,10 +107,7 @@ final class Pools implements Part {
         }
     }
 
-    /**
-     * Measures the time to connect when the first target refuses and Weir retries on another target. The refusing
-     * target is tried first for 90 % of the connections, so the median time includes a retry.
-     */
+    /** Measures the time to connect when the first target refuses and Weir tries another. */
     private static void measureRetries(Consumer<Row> rows) throws Exception {
         try (Site site = new Site()) {
             Site.Lane lane = site.addLane("native");

@@ -20,11 +20,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A process that health-checks many targets once a second, and prints how late the results were. One server on
- * 127.0.0.0/8 answers for all targets.
- *
- * <p>To measure lateness, each target's results are compared with an ideal schedule of one result per second. The
- * schedule is aligned so that the most punctual result has a delay of zero.
+ * Measures the jitter of health checks under load. Each target should produce one result per second; this process
+ * prints how far the results lag behind that schedule.
  */
 final class ProbeLoad implements HealthProber.Sink {
 

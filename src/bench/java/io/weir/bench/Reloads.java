@@ -13,10 +13,7 @@ final class Reloads implements Part {
     private static final int CHANGES = 2 * LargeConfig.PROXIES;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /**
-     * A reload's time budget for each changed weight: as long as this many main memory accesses take. With this unit,
-     * the budget scales with the speed of the machine.
-     */
+    /** Goal: changing one weight takes no longer than 3,100 main memory accesses. */
     private static final int ACCESSES_PER_WEIGHT = 3_100;
 
     private int seed;
@@ -61,7 +58,7 @@ final class Reloads implements Part {
         double[] cliSeconds = new double[rounds];
         double[] unchangedSeconds = new double[rounds];
         for (int round = -WARM_UP_ROUNDS; round < rounds; round++) {
-            int index = Math.max(0, round); // warm-up rounds are negative; round 0 overwrites their results
+            int index = Math.max(0, round); // negative rounds are only for warm-up
             weir.writeConfig(LargeConfig.twoTargetProxies(++seed));
             long startCpuNanos = weir.cpuNanos();
             apiSeconds[index] = seconds(() -> requireChanges(reloadViaApi(calls), CHANGES));

@@ -29,9 +29,7 @@ record Samples(double... values) {
      * at least six samples. With fewer, it returns all samples.
      */
     Samples confidenceIntervalOfMedian() {
-        // Start with an interval that spans all samples, and repeatedly drop the lowest and the highest sample. Stop
-        // before the risk that the interval misses the true median exceeds 5%. That risk, 2 * cumulative, follows the
-        // binomial distribution, as in the sign test.
+        // Trim samples from both ends while the confidence stays at 95% or more (sign test).
         double probability = Math.pow(0.5, values.length);
         double cumulative = probability;
         int trimmed = 0;
@@ -53,10 +51,7 @@ record Samples(double... values) {
         return sorted()[values.length - 1];
     }
 
-    /**
-     * Combines this series with another one, round by round. {@code operation} gets the two samples of one round. Both
-     * samples were taken under the same background load, so much of the noise cancels out.
-     */
+    /** Combines two series element by element. */
     Samples combine(Samples other, DoubleBinaryOperator operation) {
         double[] result = new double[Math.min(values.length, other.values.length)];
         for (int i = 0; i < result.length; i++) {

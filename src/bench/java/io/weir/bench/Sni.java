@@ -161,8 +161,8 @@ final class Sni implements Part {
     }
 
     /**
-     * Measures the throughput of one TCP stream, with offloads off and on. The XDP setups are skipped with offloads on,
-     * because a veth then passes packets to XDP without valid checksums.
+     * Measures TCP throughput twice: first without NIC offloads, then with them. The second run skips XDP, which would
+     * see invalid checksums.
      */
     private static void measureThroughput(
             Site site, TlsEndpoints endpoints, List<Contender> contenders, Effort effort, Consumer<Row> rows) {

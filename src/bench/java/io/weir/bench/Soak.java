@@ -22,11 +22,7 @@ final class Soak {
 
     private static final int CONNECTIONS = 100;
 
-    /**
-     * A shell script that keeps one CPU busy at the niceness given in $1. With autogroup scheduling, a process's
-     * niceness counts only within its session (see sched(7)). So the script sets the niceness of its whole session,
-     * through /proc/self/autogroup.
-     */
+    /** A shell script that sets its session's nice value to $1, and then spins forever. */
     private static final String BUSY_LOOP =
             "if [ -e /proc/self/autogroup ]; then echo \"$1\" >/proc/self/autogroup; fi; while :; do :; done";
 

@@ -54,10 +54,7 @@ final class WeirTables implements AutoCloseable {
     /** The size of the Maglev lookup table. Weir would choose this size for 500 targets of equal weight. */
     private static final int SLOTS = 65537;
 
-    /**
-     * The BPF map {@code members} lists the targets of each Maglev table. It has one entry for every 16 Maglev slots,
-     * so a table that starts at slot n has its list at entry n / 16, rounded up.
-     */
+    /** The BPF map {@code members} has one entry for every 16 Maglev slots. */
     private static final int SLOTS_PER_MEMBER = 16;
 
     static final int TCP = 6;
@@ -113,10 +110,7 @@ final class WeirTables implements AutoCloseable {
         prefaultFlowTable();
     }
 
-    /**
-     * Accesses every page of the flow table, as the expiry scan would in production. Otherwise, a hypervisor might
-     * fault the pages in during the measurement.
-     */
+    /** Touches every page of the flow table, to avoid page faults during the measurement. */
     private void prefaultFlowTable() {
         try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
             table.age(Addresses.V4);

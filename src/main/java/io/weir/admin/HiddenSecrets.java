@@ -34,7 +34,7 @@ public final class HiddenSecrets {
         return tree;
     }
 
-    /** Copies missing secrets from the running configuration. A caller removes a secret by setting it to null. */
+    /** Adds the current secrets to a configuration that omits them. To delete a secret, set it to null. */
     public static Object restore(Object tree, Desired running) {
         Map<String, Object> current = ConfigTree.of(running);
         return fillIn(tree, path -> find(current, List.of(path.split("\\."))));

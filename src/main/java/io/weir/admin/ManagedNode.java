@@ -138,7 +138,7 @@ public record ManagedNode(
         /** Returns each peer's configuration differences. The Optional is empty if the peer sent no configuration. */
         Map<String, Optional<List<Change>>> diffToPeers();
 
-        /** The differences from the node's configuration file; empty if the node has no file, or uses revisions. */
+        /** Compares the running configuration with the file. Empty if the node is not configured from a file. */
         Optional<List<Change>> diffToFile();
 
         /** Creates an invitation for one new node to join the cluster. Returns the options for {@code weir setup}. */

@@ -25,12 +25,11 @@ public interface Rebalances {
     }
 
     /**
-     * One target's connection counts in a rebalance.
+     * The progress of a rebalance for one target.
      *
-     * @param group the target's route: a source prefix or host, an SNI name, or {@code default}. Routes with identical
-     *     targets and weights are joined with commas
-     * @param connections the target's open TCP connections in this group
-     * @param share the number of connections that the target should have
+     * @param group the target's routes, such as {@code default} or {@code 10.0.0.0/8}
+     * @param connections the current number of TCP connections
+     * @param share the ideal number of connections
      */
     record RebalanceTargetView(String group, String targetId, int connections, int share, int planned, int reset) {}
 

@@ -8,11 +8,11 @@ import java.util.Optional;
 /**
  * The state of a target's circuit breaker.
  *
- * @param enabled whether errors open the circuit; the operator can always open it
- * @param errorRate the failed share (0 to 1) of recent connections, or of trial connections while half-open
- * @param why the reason why the circuit opened; empty while closed
- * @param since when the circuit opened; empty while closed
- * @param isHeld whether the operator opened the circuit, so that it stays open until the operator closes it
+ * @param enabled whether errors open the circuit
+ * @param errorRate the fraction of recent connections that failed
+ * @param why why the circuit opened, or empty
+ * @param since when the circuit opened, or empty
+ * @param isHeld whether an operator has forced the circuit open
  */
 public record CircuitReport(
         ProxyTarget target,

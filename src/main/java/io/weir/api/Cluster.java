@@ -66,32 +66,23 @@ public interface Cluster {
     }
 
     /**
-     * Synchronizes target states and connections with all peers, and waits up to {@link SyncResult#PATIENCE} for the
-     * result. Nodes also synchronize automatically, with one peer every {@code :push-pull-interval-ms}.
+     * Synchronizes with all peers now. The timeout is {@link SyncResult#PATIENCE}.
      *
-     * <p>Throws RefusedException (NOT_NOW) if there is no cluster, or if a reachable peer does not join the cluster in
-     * time.
+     * @throws RefusedException if there is no cluster, or a peer is too slow to join
      */
     SyncResult synchronise();
 
     /**
-     * Sets a target's health, circuit or drain state on all nodes, including this one. If several calls set a
-     * target's health, the latest wins. A drained target stays drained until it is explicitly undrained.
+     * Sets a target's state on all nodes.
      *
-     * <p>Throws RefusedException (NOT_NOW) in these cases:
-     *
-     * <ul>
-     *   <li>There is no cluster.
-     *   <li>The cluster does not share this kind of state.
-     *   <li>The target is unknown to this node, which already stores the states of too many unknown targets.
-     * </ul>
+     * @throws RefusedException if there is no cluster, or it cannot share this state
      */
     void broadcast(Decision decision);
 
     /**
-     * Makes all running nodes forget a former member, which clears the {@code peer_dead} alert.
+     * Makes the cluster forget a former member. This clears the {@code peer_dead} alert.
      *
-     * @throws RefusedException NOT_NOW unless the member is dead or has left; UNSUPPORTED if not implemented
+     * @throws RefusedException if the node is not a former member
      */
     default void forget(NodeId node) {
         throw new RefusedException(

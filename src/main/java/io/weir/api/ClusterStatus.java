@@ -11,20 +11,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The state of the cluster, as this node sees it.
+ * The cluster as this node sees it.
  *
- * @param node this node's name; empty without a cluster
- * @param nodes all members and recent former members, sorted by name, including this node
- * @param seeds the peers that this node contacts to join the cluster, and retries while they are missing
- * @param insecure whether this node runs without keys on an address that other hosts can reach
- * @param keys the number of keys in the keyring; 0 if links are not encrypted
- * @param behind what this node has yet to receive from peers before it is ready; empty after the first synchronization
- * @param trouble why this node could not join the cluster, such as seeds that do not answer
- * @param facts the progress of sharing health, circuit and drain states with peers
- * @param flows the state of connection replication; NONE if disabled
- * @param promoted the number of connections taken over from peers since the data path was loaded
- * @param refused the number of refused peer connections and frames, by reason
- * @param withoutForwardSecrecy the peers whose version encrypts links without forward secrecy
+ * @param nodes current and recent members, including this node
+ * @param insecure whether other hosts can connect without a key
+ * @param keys the number of encryption keys
+ * @param behind the data still missing at startup
+ * @param trouble why this node could not join
+ * @param facts the replication status of target states
+ * @param promoted the number of connections taken over from peers
+ * @param refused counts of rejected peer traffic, by reason
  */
 public record ClusterStatus(
         State state,
@@ -45,7 +41,7 @@ public record ClusterStatus(
         /** The settings do not enable a cluster. */
         DISABLED,
         RUNNING,
-        /** Another member has the same name, so this node does not join. */
+        /** This node did not join, because its name is already taken. */
         STOOD_BACK
     }
 

@@ -5,10 +5,9 @@ import io.weir.policy.FactCounts;
 import java.util.Set;
 
 /**
- * The progress of sharing the targets' health, circuit and drain states with peers.
+ * The progress of sharing target states with peers.
  *
- * @param undrawn the live peers from which this node has not yet received the initial states
- * @param counts the counters since the node started
+ * @param undrawn the live peers that are not synchronized yet
  */
 public record FactStatus(Set<NodeId> undrawn, FactCounts counts) {
 

@@ -10,12 +10,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The operations of a running load balancer. Each change blocks until the data path has applied it. No change disturbs
- * established connections.
+ * Controls a running load balancer. Changes block until applied, and leave established connections alone.
+ * They can throw:
  *
- * <p>A change that conflicts with the current state throws {@link io.weir.engine.RefusedException} with the reason, and
- * has no effect. If the kernel refuses a change, the call throws {@link io.weir.engine.DataplaneException}, and Weir
- * keeps retrying. An interrupted call throws {@link InterruptedWaitException}, but the change is still applied.
+ * <ul>
+ *   <li>{@link io.weir.engine.RefusedException}: nothing was changed.
+ *   <li>{@link io.weir.engine.DataplaneException}: a kernel error. Weir keeps retrying.
+ *   <li>{@link InterruptedWaitException}: the change is applied anyway.
+ * </ul>
  */
 public interface Operations extends AutoCloseable {
 

@@ -11,11 +11,10 @@ import java.util.Optional;
 /** The session persistence table, which remembers the server of each client. */
 public interface Persistence {
     /**
-     * One client's entry in the persistence table.
+     * Maps a client to its server.
      *
-     * @param group the proxy's {@code :group}, or its name if it has none. Proxies in one group share their entries
-     * @param server the server, with the port of the client's latest connection
-     * @param left the time until the entry expires; each new connection of the client renews it
+     * @param group the name of the proxy, or of a group of proxies that share entries
+     * @param left the time until the entry expires
      */
     record Entry(String group, Cidr client, Endpoint server, Duration left) {}
 

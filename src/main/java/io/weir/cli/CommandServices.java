@@ -40,7 +40,7 @@ public interface CommandServices {
         return terminal().map(console -> Objects.requireNonNullElse(console.readLine("%s", question), ""));
     }
 
-    /** Like {@link #prompt}, but also returns empty at EOF, so that callers do not repeat a question forever. */
+    /** Asks the user a question. Returns empty at EOF or if there is no terminal. */
     default Optional<String> promptUnlessEof(String question) {
         return terminal().map(console -> console.readLine("%s", question));
     }
@@ -85,10 +85,9 @@ public interface CommandServices {
     List<String> startupErrors(Path file, Desired desired);
 
     /**
-     * Lists the changes in a configuration file that the running node would refuse to reload.
+     * Returns the errors that reloading this file would cause.
      *
-     * @param isReplacement true if {@code file} is going to replace the node's file. If false, only a node that already
-     *     uses {@code file} is checked
+     * @param isReplacement true to check even if the node currently uses another file
      */
     List<String> reloadErrors(Path file, boolean isReplacement);
 

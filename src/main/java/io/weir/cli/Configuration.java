@@ -6,13 +6,12 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * A configuration file that was parsed without errors, and the messages about it. Each message is one line.
+ * A parsed configuration file and its diagnostics, one line each.
  *
- * @param errors the reasons why {@code weir run} would still refuse the file; empty if it would run
- * @param warnings settings that have no effect, or whose effect is probably unintended
- * @param notes remarks that require no change
- * @param unusableFiles a function that returns an error for each invalid key file or certificate file. It skips files
- *     that this process cannot read
+ * @param errors problems that prevent startup
+ * @param warnings likely mistakes
+ * @param notes informational messages
+ * @param unusableFiles reports invalid keys and certificates, skipping unreadable files
  */
 public record Configuration(
         Desired desired,

@@ -39,7 +39,7 @@ public final class Failures {
         }
     }
 
-    /** Returns FAILED for a temporary error, so that systemd restarts Weir. USAGE causes no restart. */
+    /** Picks the exit code. systemd restarts Weir after FAILED, but not after USAGE. */
     public static int exitCode(RefusedException refused) {
         return switch (refused.reason()) {
             case UNRESOLVED_NAME, UNKNOWN_INTERFACE, NOT_NOW, BUSY, CLOSED -> ExitCode.FAILED;

@@ -6,14 +6,14 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * The status as read directly from the pinned BPF maps, with the same field names as in the admin API.
+ * The status that the CLI can show without the admin API, by reading the BPF maps. The field names match the API's.
+ * Zero counts are omitted from the lists.
  *
- * @param interfaces the interfaces that the data path is attached to
- * @param elsewhere instructions for entering the data path's network namespace, if it differs from the current one
- * @param hellos the number of TLS ClientHellos for each outcome; zero counts are omitted
- * @param verdicts the number of packets that were not forwarded normally, by reason; zero counts are omitted
- * @param lostFlows always 0; kept for programs that read the field
- * @param obstacles host settings that stop traffic, and how to correct them
+ * @param elsewhere a hint for the user if Weir runs in another network namespace
+ * @param hellos what happened to TLS ClientHellos
+ * @param verdicts why packets were not forwarded normally
+ * @param lostFlows obsolete; always 0
+ * @param obstacles host settings that block traffic, and how to fix them
  */
 public record StatusView(
         List<InterfaceView> interfaces,
@@ -37,9 +37,9 @@ public record StatusView(
     public record ListenerView(String address, String protocol, SortedMap<String, Double> targets) {}
 
     /**
-     * A target's counters since it was added. Once a target is removed and has no connections, they are discarded.
+     * A target's traffic since it was added.
      *
-     * @param targetId the address and port, as in {@code 10.0.0.1:8080}
+     * @param targetId the address and port
      * @param opened the total number of connections
      */
     public record TargetView(String targetId, long opened, VolumeView volume) {}

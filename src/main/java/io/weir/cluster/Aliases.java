@@ -50,7 +50,7 @@ final class Aliases {
                 : dialed;
     }
 
-    /** Returns the advertised address of the node that last answered at {@code dialed}, even if the alias expired. */
+    /** Returns which node last answered at this address, however long ago. */
     synchronized PeerAddress lastOwner(PeerAddress dialed) {
         return Optional.ofNullable(aliases.get(dialed)).map(Alias::advertised).orElse(dialed);
     }

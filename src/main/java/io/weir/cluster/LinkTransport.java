@@ -23,11 +23,7 @@ import reactor.core.publisher.MonoSink;
 import reactor.core.publisher.Sinks;
 
 /**
- * Carries the messages of the scalecube membership library over Weir's cluster connections. Sending never blocks, but
- * may lose messages, which scalecube tolerates.
- *
- * <p>This class also lets a split cluster reunite without a seed node. Whenever scalecube sends its periodic member
- * list, a copy goes to a few former members that have become unreachable.
+ * Carries scalecube's membership messages over Weir's cluster connections. Sending never blocks, but may lose messages.
  */
 final class LinkTransport implements Transport {
 
@@ -52,8 +48,8 @@ final class LinkTransport implements Transport {
     private volatile boolean stopped;
 
     /**
-     * @param resolver finds a peer's advertised address, given another address that reaches it, such as a VIP
-     * @param missingPeers supplies a few unreachable peers, which this transport then tries to contact
+     * @param resolver returns a peer's canonical address
+     * @param missingPeers returns the unreachable peers that are due for a retry
      */
     LinkTransport(
             PeerAddress address,

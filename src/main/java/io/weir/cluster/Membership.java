@@ -229,7 +229,7 @@ public final class Membership implements AutoCloseable {
         return address;
     }
 
-    /** Called every second, when scalecube sends its member table. */
+    /** Runs every second, and returns the peers to retry. */
     private List<PeerAddress> maintainAndFindMissingPeers() {
         changes.expire();
         changes.warnAboutOldPeers();

@@ -139,7 +139,7 @@ final class MessageAllowlist {
         return type == Message.class || type == PING_DATA && fieldIndex >= 2;
     }
 
-    /** Whether every serialized int of this type is a collection size. If so, the decoder rejects impossible sizes. */
+    /** Whether the decoder may treat each int in this class's data as a collection size. */
     static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;
     }

@@ -178,9 +178,7 @@ final class Roster {
         };
     }
 
-    /**
-     * Marks a peer as suspect, unless the peer has already refuted the report with a higher SWIM incarnation number.
-     */
+    /** Marks a peer as suspect, unless the report is outdated. */
     List<MembershipEvent> suspect(UUID bootId, int incarnation, long now) {
         Instance peer = findLive(bootId);
         if (peer == null || peer.state != State.ALIVE || incarnation < peer.incarnation) {

@@ -207,7 +207,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** Sets the test for whether a departed peer has flows that no node has taken over. Drains wait for such flows. */
+    /** Sets a callback that tells whether a former peer's flows still await takeover. */
     public void setUnclaimedFlowsTest(Predicate<NodeId> predicate) {
         runLocked(() -> exchange.drains().setUnclaimedFlowsTest(predicate));
     }

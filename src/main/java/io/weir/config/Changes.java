@@ -111,8 +111,8 @@ public final class Changes {
                 compare(path + "." + key, old.get(key), current.get(key));
             }
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // Treat a missing :sni-routes list as empty, so that each added or removed route is reported separately. Do
-            // not do this for :source-routes, where API clients expect one change for the whole list.
+            // Treat a missing list as empty, so that each SNI route is reported separately. For :source-routes, API
+            // clients expect a single change instead.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (!Objects.equals(before, after)) {
             boolean needsRestart =
@@ -141,10 +141,7 @@ public final class Changes {
         return list.isEmpty() || list.getFirst() instanceof Map<?, ?>;
     }
 
-    /**
-     * Indexes the routes or targets in {@code maps} by name, for a comparison with the list {@code other}. To save
-     * work, skips each item that has the same position in both lists and is unchanged.
-     */
+    /** Returns the routes or targets that may differ from those in {@code other}, keyed by name. */
     private static Map<String, Object> indexByName(List<?> maps, List<?> other) {
         Map<String, Object> items = new LinkedHashMap<>();
         for (int i = 0; i < maps.size(); i++) {
@@ -186,9 +183,7 @@ public final class Changes {
         };
     }
 
-    /**
-     * Whether a changed setting matters. Returns false for the settings of an admin API or cluster that stays disabled.
-     */
+    /** Returns false if the setting belongs to a disabled feature. */
     private boolean isInEffect(String path) {
         return (hasAdmin || !path.startsWith("settings.admin-api."))
                 && (hasCluster || !path.startsWith("settings.cluster."));

@@ -95,7 +95,7 @@ public final class ConfigFile {
         return text(file, MAX_BYTES);
     }
 
-    /** Reads a saved revision. The size limit is doubled, because a revision embeds the :allow and :deny files. */
+    /** Reads a saved revision. It includes the access lists, so allow twice the usual size. */
     public static String revisionText(Path file) {
         return text(file, 2 * MAX_BYTES);
     }
@@ -133,8 +133,7 @@ public final class ConfigFile {
         try {
             return read(document, fileName);
         } catch (ConfigException invalid) {
-            // The text parsed as EDN, but is not a valid configuration. The real cause may be that it is JSON or lacks
-            // a quotation mark. If so, report that cause, which is more helpful.
+            // If the real mistake is JSON syntax or a missing quote, report that instead.
             throw SyntaxHints.otherFormat(text)
                     .or(() -> SyntaxHints.missingQuotes(document).findFirst())
                     .map(error -> ConfigException.of(fileName, error))

@@ -21,10 +21,7 @@ public final class DamagedFile {
     private static final Pattern TOKEN =
             Pattern.compile(";.*|\"(?:[^\"\\\\\\n]++|\\\\.)*+\"|#_|[\\[\\]{}()]|[^\\s,\\[\\]{}()\";]+");
 
-    /**
-     * The :admin-api options to read from a damaged file. They are added and validated one by one, in this order. :bind
-     * comes last, because a public address is valid only if an API key is already set.
-     */
+    /** The :admin-api options to recover. :bind must be last, because validating it needs the API key. */
     private static final List<String> ADMIN_KEYS =
             List.of(":port", ":api-key", ":api-key-file", ":read-only-key-file", ":tls", ":bind");
 

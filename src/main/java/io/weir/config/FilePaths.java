@@ -41,8 +41,7 @@ public final class FilePaths {
         if (!running.settings().commands().entrySet().containsAll(commands.entrySet())) {
             errors.put("settings.commands", onlyInFile("a program"));
         }
-        // Refuse a change of :address-hook too. A caller could use the hook to run a configured command with unexpected
-        // arguments.
+        // The address hook runs a command, so only the configuration file may set it.
         Optional<String> hook = requested.settings().addressHook();
         if (hook.isPresent() && !hook.equals(running.settings().addressHook())) {
             errors.put("settings.address-hook", onlyInFile("the address hook"));

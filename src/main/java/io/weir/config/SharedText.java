@@ -78,14 +78,10 @@ public final class SharedText {
     }
 
     /**
-     * Parses the cluster-wide part of a configuration, and adds this node's local settings.
+     * Parses the cluster-wide configuration and adds this node's local settings.
      *
-     * <p>The content of each :allow or :deny file is looked up first in {@code text}, which can embed files, then in
-     * {@code known}, and finally on disk.
-     *
-     * @param local this node's local settings, which {@code text} must not contradict
-     * @param baseDir the only directory from which files may be read, because {@code text} is untrusted
-     * @param known the files that are already loaded
+     * @param baseDir the only directory that the untrusted text may refer to
+     * @param known the access list files that are already loaded
      * @throws ConfigException if the text is invalid
      */
     public static ConfigFile read(
@@ -149,7 +145,7 @@ public final class SharedText {
         return loaded != null && loaded.checksum() == embedded.checksum() ? loaded : embedded.prefixes();
     }
 
-    /** Whether a configuration received over the network may read this file. It must be in the given directory. */
+    /** Keeps an untrusted configuration from reading files outside {@code baseDir}. */
     public static boolean mayRead(String file, Optional<Path> baseDir) {
         return !file.contains("..")
                 && baseDir.filter(directory -> file.startsWith(directory + "/")).isPresent();

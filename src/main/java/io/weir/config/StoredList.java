@@ -48,7 +48,7 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
     private static final Pattern LINE = Pattern.compile("^\\h*+;; weir-list [0-9]+ .*\\R?", Pattern.MULTILINE);
     private static final int V6_OFFSET = 33;
 
-    /** Encodes a prefix list without a node name or timestamp, so that every node produces the same line. */
+    /** Encodes a prefix list. Leaves out the node name and timestamp, so that every node gets the same result. */
     public static StoredList of(Prefixes list) {
         return of(list, "", 0);
     }

@@ -79,9 +79,9 @@ public final class TargetFile {
     }
 
     /**
-     * Returns the targets in file order. A file without targets must contain {@code []}; a blank file is invalid.
+     * Returns the targets in file order. An empty list must be written as {@code []}.
      *
-     * @param knownPorts the ports from the previous read. They help to detect a cut-off file, such as ":80" for ":8080"
+     * @param knownPorts the ports from the previous read, used to detect a truncated file
      */
     public static List<Target> read(Path file, Set<Integer> knownPorts) throws InvalidFileException {
         TargetFile reader = new TargetFile(file);
@@ -144,10 +144,7 @@ public final class TargetFile {
         }
     }
 
-    /**
-     * Guesses whether the file was cut off in the middle of its last port: for example, it ends in ":80" while other
-     * targets use 8080. A missing final newline alone proves nothing, because many programs write none.
-     */
+    /** Whether the file's last port looks cut off, such as 80 when other targets use 8080. */
     private boolean mayBeTruncated(Set<Integer> knownPorts) {
         String last = String.valueOf(targets.getLast().destination().port());
         return Stream.concat(

@@ -15,10 +15,7 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Attaches the data path to interfaces. When attachments, listeners or targets change, updates the sysctls and the BPF
- * maps that describe the host. Only the engine's thread may use this class.
- */
+/** Attaches the BPF programs to interfaces, and sets the sysctls that they need. Engine thread only. */
 final class HostSetup {
 
     private static final Logger LOG = LoggerFactory.getLogger(HostSetup.class);
@@ -89,7 +86,7 @@ final class HostSetup {
         return isNat && !hadNatListener;
     }
 
-    /** Returns true if the caller must run {@link #prepareAll}, because the target needs further sysctls. */
+    /** Returns true for the first IPv6 or loopback target. The caller must then run {@link #prepareAll}. */
     boolean register(Endpoint target) {
         boolean ipv6 = target.address().family() == IpAddress.Family.V6;
         boolean loopback = !ipv6 && target.address().isLoopback();
@@ -134,8 +131,8 @@ final class HostSetup {
     }
 
     /**
-     * Enables the sysctl route_localnet if needed. Attach the BPF programs first: once the sysctl is on, only they keep
-     * other hosts from reaching this host's loopback addresses.
+     * Enables route_localnet if needed. Attach the BPF programs first, or other hosts could reach our loopback
+     * addresses.
      */
     private void enableLocalnet(String name) {
         if (needsLocalnet()) {

@@ -118,11 +118,10 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     /**
-     * Loads the BPF programs, and replaces any that are attached. Reuses the pinned maps if they exist. Otherwise
-     * creates them, and may return before the BPF verifier has finished; see {@link #awaitPrograms}.
+     * Starts the data path, or takes over a running one and replaces its programs. Call {@link #awaitPrograms} to wait
+     * until they are loaded.
      *
-     * @param listenInterfaces the names of the client-facing interfaces
-     * @throws DataplaneException if the kernel, the pin path or the compiled programs are unsuitable
+     * @throws DataplaneException if the programs cannot be loaded on this host
      */
     public static KernelDataplane open(Settings settings, ObjectFiles files, Set<String> listenInterfaces) {
         return open(settings, new LoadedPrograms.Options(files, TcHook.Kind.ofKernel(), listenInterfaces, _ -> {}));
@@ -206,12 +205,12 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         });
     }
 
-    /** Returns why the kernel refused the BPF program for SNI routes; empty if there was no refusal. Thread-safe. */
+    /** If the kernel rejected the BPF program for SNI routing, returns the reason. Thread-safe. */
     public Optional<String> delayedBindingRefusal() {
         return sniRouting.refusal();
     }
 
-    /** Updates the attachments and routes. Cached next hops expire at once, instead of after the usual second. */
+    /** Applies a change in the host's interfaces or routes immediately. */
     @Override
     public void networkChanged() {
         KernelErrors.run(() -> {
@@ -234,14 +233,14 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     /**
-     * Stores the MACs of the other backends of each DSR VIP that this host serves as a backend. Packets from these MACs
-     * are already load-balanced, and must not be balanced again. Any thread may call this, but only one at a time.
+     * Prevents forwarding loops when DSR backends also run Weir. Packets from these MAC addresses count as already
+     * balanced. Calls must not overlap.
      */
     public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
         KernelErrors.run(() -> HostTables.writeServerMacs(objects, macs));
     }
 
-    /** Sets this node's share of the NAT source ports: part number {@code share} out of {@code shares}. Thread-safe. */
+    /** Sets which slice of the NAT port range this node may use. Thread-safe. */
     public void shareSourcePorts(int share, int shares) {
         tables.settings().writePortShare(share, shares);
     }

@@ -18,7 +18,7 @@ final class SniRouting {
     private boolean isStarted;
     private volatile Optional<String> refusal = Optional.empty();
 
-    /** Starts SNI routing at once if the SNI maps of an earlier Weir process still exist. */
+    /** Resumes SNI routing if it was in use before a restart. */
     SniRouting(BpfObjects objects, HostRecord record) {
         this.objects = objects;
         this.pins = record.pins();

@@ -41,10 +41,7 @@ final class SourceNat {
     private static final int FIRST_PORT = 1024;
     private static final int PORT_COUNT = 65_536 - FIRST_PORT;
 
-    /**
-     * Source NAT needs this many ports outside ip_local_port_range. If there are fewer, Weir reserves the range {@link
-     * #RESERVED}.
-     */
+    /** If fewer ports than this are available for NAT, Weir reserves more. */
     private static final int MIN_PORTS = 16_384;
 
     private static final PortRange RESERVED = new PortRange(32_768, PortRange.MAX_PORT);
@@ -76,8 +73,8 @@ final class SourceNat {
     }
 
     /**
-     * If this listener translates between IPv4 and IPv6, enables source NAT for targets on this host. After a restart,
-     * call this for all listeners before {@link #startRouting}, or those targets lose their NAT source addresses.
+     * Records whether a listener translates between IPv4 and IPv6. After a restart, call this for every listener before
+     * {@link #startRouting}.
      */
     synchronized void updateCrossFamily(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {
@@ -118,7 +115,7 @@ final class SourceNat {
         }
     }
 
-    /** Chooses each target's NAT source address, and makes BPF route lookups work without ip_forward. */
+    /** Starts tracking the route and the NAT source address of each target. */
     synchronized void startRouting() {
         if (!isRouting) {
             targets.putAll(tables.targets().read());

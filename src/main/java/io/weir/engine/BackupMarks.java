@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Records which targets are backups because of their SRV priority. {@link TargetStatus} is public API and cannot get a
- * new field, so this information is attached to the list of targets instead.
+ * Attaches backup flags from DNS SRV records to a list of targets. A new field in {@link TargetStatus} would break the
+ * public API.
  */
 public final class BackupMarks {
 
@@ -21,11 +21,7 @@ public final class BackupMarks {
         return AnnotatedList.of(group, backups, Set.of());
     }
 
-    /**
-     * Whether the target is a backup.
-     *
-     * @param targets the list instance that {@link #attach} returned; a copy would lose the SRV backup flags
-     */
+    /** Whether the target is a backup. Pass the list that {@link #attach} returned, not a copy. */
     public static boolean isBackup(Group group, List<TargetStatus> targets, TargetStatus target) {
         Set<Endpoint> marked = AnnotatedList.note(targets, Set.of());
         return group.options(target.target()).backup()

@@ -14,15 +14,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The runtime state of targets. A target that is in none of the maps has its configured weight. Times are milliseconds
- * of the engine's clock.
+ * The runtime state of targets. Times are in milliseconds on the engine's clock.
  *
- * @param forced the operator's health overrides: true is healthy, false is administratively down
- * @param circuits the circuit breakers. An absent circuit is closed and has no errors
- * @param drains the latest drain of each target. A finished drain stays until the target is drained again or removed
- * @param backSince when each target's slow start began. The entry is removed once the target has its full weight
- * @param balances unused and always empty, because the data path implements the least-connections algorithm itself
- * @param tallies the latest counters of each endpoint
+ * @param forced health overrides: true is up, false is down
+ * @param drains each target's latest drain, even if finished
+ * @param backSince when slow start began
+ * @param balances unused
+ * @param tallies the latest counters
  */
 public record Conditions(
         Map<ProxyTarget, HealthStatus> health,

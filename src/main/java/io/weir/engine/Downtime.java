@@ -4,11 +4,10 @@ package io.weir.engine;
 import java.util.Optional;
 
 /**
- * How long a target has been down since this process started. A target is down if it is unhealthy, is forced down, or
- * has an open circuit. Forcing it up overrides its health checks. A drain is not downtime.
+ * How long a target has been out of service because of health checks, its circuit breaker or an override.
  *
- * @param totalMs the sum of all periods in which the target was down, including the current period
- * @param lastChangeMs the time since the target last went down or came up; empty if it has never been down
+ * @param totalMs the total so far, including a current outage
+ * @param lastChangeMs the time since it last went up or down
  */
 public record Downtime(boolean isDown, long totalMs, Optional<Long> lastChangeMs) {
 

@@ -24,7 +24,7 @@ public record HealthStatus(HealthTrack.Status status, String error, long since, 
         return text(NodeId::name);
     }
 
-    /** Returns the error message. If a peer ran the failed check, its name from {@code names} is appended. */
+    /** Returns the error message, such as "timeout (seen by lb2)". */
     public String text(Function<NodeId, String> names) {
         return seenBy.filter(_ -> status == HealthTrack.Status.UNHEALTHY)
                 .map(node -> (error.isEmpty() ? "" : error + " ") + "(seen by " + names.apply(node) + ")")

@@ -24,11 +24,7 @@ public sealed interface Notice {
     /** The effective weights of a proxy's targets have changed and are installed in the data path. */
     record WeightsNotice(String proxy) implements Notice {}
 
-    /**
-     * keepalived reported a new role of a VRRP instance on this node.
-     *
-     * @param why the previous role as text, such as "was backup"; empty if that role was unknown
-     */
+    /** A VRRP role change reported by keepalived. {@code why} is a note such as "was backup", and may be empty. */
     record VipNotice(String instance, VipRole role, String why) implements Notice {}
 
     /** A membership change of another node. {@code detail} is an explanation for operators, and may be empty. */

@@ -3,11 +3,11 @@ package io.weir.engine;
 import io.weir.model.Group;
 
 /**
- * Reports that a route was added, replaced or removed, possibly together with its proxy. This is not a {@link Notice},
- * because a new subtype of that sealed interface would break exhaustive switches in existing programs.
+ * Reports that a route was added, replaced or removed. Making this a {@link Notice} would break the public API, because
+ * that interface is sealed.
  *
- * @param route the server name of an SNI route, or the source of a source route
- * @param group the route's targets; for a removed route, its last targets
+ * @param route the server name or client source that the route matches
+ * @param group the route's most recent targets
  */
 public record RouteChange(
         String proxy, Kind kind, String route, Action action, Group group, boolean sessionPersistence) {

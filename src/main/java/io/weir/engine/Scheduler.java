@@ -91,8 +91,7 @@ public final class Scheduler implements AutoCloseable {
     public synchronized void close() {
         jobs.forEach(job -> job.future().cancel(job.isInterruptible()));
         for (Job job : jobs) {
-            // Wait for the running task by queuing an empty task behind it. The executor's close() waits too, but it
-            // would interrupt the task if this thread were interrupted.
+            // Wait until the executor is idle first, so that close() cannot interrupt a task.
             CompletableFuture.runAsync(() -> {}, job.executor()).join();
             job.executor().close();
         }

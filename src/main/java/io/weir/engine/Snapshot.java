@@ -192,10 +192,7 @@ public record Snapshot(
                 && IntStream.range(0, others.size()).allMatch(i -> proxies.get(i) == others.get(i));
     }
 
-    /**
-     * Returns the targets that still have the same index in the snapshot {@code later}. The endpoints are compared too,
-     * because a removed target's index can be reused for another target.
-     */
+    /** Returns the targets that have the same index in both snapshots. */
     public Map<Integer, Endpoint> targetsStillIn(Snapshot later) {
         Map<Integer, Endpoint> kept = HashMap.newHashMap(targets.size());
         targets.forEach(kept::put);

@@ -3,7 +3,7 @@ package io.weir.flow;
 import java.time.Duration;
 import java.util.BitSet;
 
-/** Tracks which hash buckets of a peer's flows this node must request again, and when each retry is due. */
+/** Schedules requests for a peer to resend some of its flows. */
 final class BucketRequests {
 
     /** The hash buckets in which this node's copy of the peer's flows is wrong or incomplete. */
@@ -13,12 +13,12 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * When both this node and the peer claim a flow, this timer schedules another attempt to decide the owner. The
-     * delay exceeds 2 s, because this node gives up a flow only after 2 s without packets.
+     * Retries ownership conflicts. A node gives up a flow only after 2 s without packets, so wait a little longer than
+     * that.
      */
     private final Backoff conflicts = new Backoff(Duration.ofMillis(2_500));
 
-    /** The hash buckets in which this node keeps the flows that the peer also claims to own. */
+    /** The hash buckets with flows that both nodes claim to own. */
     private BitSet localConflicts = new BitSet();
 
     /**

@@ -36,7 +36,7 @@ final class ChangesWriter {
     static final int TUNNEL = 16;
     static final int CLOSE_FLAGS = 32;
 
-    /** Every Weir version accepts frames of this size. A peer needs about 10 ms to apply a full frame. */
+    /** The frame size limit, safe for all Weir versions. */
     static final int MAX_BYTES = PeerLink.MAX_FRAME;
 
     private final Map<Listener, Integer> listeners = new HashMap<>();

@@ -7,10 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * Used when flow replication is disabled on this node. It announces that with a SILENCE frame, so that peers drop their
- * replicas of this node's flows. A peer that still sends replication frames gets the announcement again.
- */
+/** Used when flow replication is off. Tells the peers to drop their copies of this node's flows. */
 public final class DisabledReplication implements Replication {
 
     private final Map<NodeId, PeerLink> links = new ConcurrentHashMap<>();

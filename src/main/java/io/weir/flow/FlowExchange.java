@@ -12,11 +12,8 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * Implements flow replication. It sends this node's flows to every peer, and stores replicas of the peers' flows. Times
- * are nanoseconds of a monotonic clock. No method blocks. Not thread-safe.
- *
- * <p>A flow's owner is the last node that reported it as open. For changes of owner, see {@link ReplicatedFlows} (two
- * nodes forward the same flow), {@link OrphanedFlows} (the owner is gone) and {@link VipMoves} (the VIP has moved).
+ * Sends this node's flows to its peers, and stores copies of theirs. Non-blocking and not thread-safe. Times are
+ * monotonic nanoseconds.
  */
 final class FlowExchange {
 
@@ -56,8 +53,8 @@ final class FlowExchange {
     private long otherVersion;
 
     /**
-     * @param random generates the hash secret and the first stream number. Both must differ after each restart
-     * @param digestNanos the interval at which a checksum of all flows is sent to each peer
+     * @param random must produce different values after each restart
+     * @param digestNanos how often to send peers a checksum of our flows
      */
     FlowExchange(NodeId self, OwnFlows own, Replicas replicas, RandomGenerator random, long digestNanos, long now) {
         this.own = own;
@@ -153,11 +150,9 @@ final class FlowExchange {
     }
 
     /**
-     * After a peer reconnects, probes the idle TCP connections to find out which have closed. The peer may have
-     * forwarded their FINs while it could not report them to this node.
+     * Finds connections that closed while a peer was disconnected, by sending keepalive probes.
      *
-     * <p>The peer must first receive all our flows, because a target's answer to a probe may pass through it. If the
-     * peer lacked the flow, it would forward that answer without NAT, and the client would respond with an RST.
+     * <p>The peer may have to translate the replies, so it must be fully synchronized first.
      */
     private void probeAfterReconnect() {
         if (reconnecting.removeIf(peer ->
@@ -238,7 +233,7 @@ final class FlowExchange {
                 .filter(OutgoingStream::hasSentAll)
                 .mapToLong(OutgoingStream::unacknowledged)
                 .min()
-                .orElseGet(own::count); // no peer has been sent all flows yet, so assume that all would be lost
+                .orElseGet(own::count); // no peer is in sync yet, so count every flow
     }
 
     Optional<Long> unsupportedFlows(NodeId peer) {

@@ -43,8 +43,8 @@ final class FlowFingerprint {
     }
 
     /**
-     * Packs an SNI-routed flow's TCP sequence offset and window scales for hashing, leaving the low 16 bits for the
-     * target's port. A flow without SNI routing yields 0, so that its hash is the same as in older Weir versions.
+     * Packs the flow's TCP sequence offset and window scales into a long. The low 16 bits are left for a port. A flow
+     * without SNI routing must give 0, to match older Weir versions.
      */
     private static long splice(FlowRecord flow) {
         return flow.splice()
@@ -70,8 +70,8 @@ final class FlowFingerprint {
     }
 
     /**
-     * Returns the index of each flow's last occurrence. For example, [A, B, A] yields [1, 2]. This method has its own
-     * hash table, because a Map would box millions of values.
+     * Returns the index of each flow's last occurrence: [A, B, A] gives [1, 2]. Avoids a Map, which would box millions
+     * of values.
      */
     static int[] lastIndices(long[] fingerprints) {
         long[] seen = new long[4 * Integer.highestOneBit(fingerprints.length + 1)];

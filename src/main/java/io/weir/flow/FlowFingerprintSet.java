@@ -10,9 +10,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * A set of flow hashes that maintains a count and an XOR checksum for each hash bucket. Two sets can be compared only
- * if they use the same hash key ({@code secret}). A large set uses 11 to 22 bytes of off-heap memory per flow, which
- * {@link #clear} frees.
+ * A set of flow hashes, with checksums for comparing it to a peer's set. Both sets must use the same secret. Call
+ * {@link #clear} to free the off-heap memory.
  *
  * <p>To remove stale flows, call {@link #beginMark}, add all current flows again, and then call {@link #sweep}.
  */
@@ -24,7 +23,7 @@ final class FlowFingerprintSet {
 
     private final long secret;
 
-    /** An open-addressing hash table of fingerprints (0 = empty). An entry's lowest bit shows whether it is stale. */
+    /** An open-addressing hash table. 0 marks an empty slot. An entry's lowest bit is used to find stale entries. */
     private Slots slots = new Slots(MIN_SLOTS);
 
     private BitSet flagged = new BitSet();
@@ -58,10 +57,7 @@ final class FlowFingerprintSet {
         return fingerprints;
     }
 
-    /**
-     * Prefetches table slots into the CPU cache for a loop over {@code fingerprints}. Call this in each iteration. It
-     * loads only a few slots ahead, so that their memory pages all fit into the TLB.
-     */
+    /** Prefetches the next few slots into the CPU cache. Call it on every loop iteration. */
     void prefetch(long[] fingerprints, int index) {
         if ((index & PREFETCH_BATCH - 1) == 0) {
             int end = Math.min(fingerprints.length, index + PREFETCH_BATCH);
@@ -101,7 +97,7 @@ final class FlowFingerprintSet {
         }
     }
 
-    /** Marks these flows, so that {@link #unflag} can find them. Replacing or removing a flow clears its mark. */
+    /** Sets a flag on each given flow that is in this set. */
     void flag(long... fingerprints) {
         for (int i = 0; i < fingerprints.length; i++) {
             prefetch(fingerprints, i);

@@ -26,18 +26,16 @@ sealed interface FlowFrame {
     sealed interface Reply extends FlowFrame {}
 
     /**
-     * @param number the frame's sequence number in the stream, starting at 1
-     * @param millis when the sender began to build the frame (the low 32 bits of its clock). Only the difference
-     *     between two frames' times is meaningful
+     * @param number the frame's sequence number, starting at 1
+     * @param millis the sender's timestamp, truncated to 32 bits
      */
     record Head(int stream, int number, int millis) {}
 
     /**
-     * Starts a replication stream. The sender repeats this frame every second until it begins to send flows. It begins
-     * only after the peer has acknowledged the frame, so that no work is wasted on an unresponsive peer.
+     * Starts a replication stream. No flows are sent until the peer acknowledges this frame.
      *
-     * @param tableId the id of the sender's flow table; see {@link OwnFlows#tableId}
-     * @param secret the key with which both nodes hash flows for their checksums
+     * @param tableId identifies the sender's flow table
+     * @param secret the hash key for flow checksums
      */
     record Hello(Head head, long tableId, long secret) implements OwnerFrame {}
 
@@ -48,7 +46,7 @@ sealed interface FlowFrame {
     record Changes(Head head, List<Change> changes) implements OwnerFrame {}
 
     /**
-     * Ends a transfer of hash buckets (see {@link Begin}). In those buckets, the receiver keeps only the flows that
+     * Ends the transfer that {@link Begin} started. In the transferred buckets, the receiver keeps only the flows that
      * were just sent.
      */
     record End(Head head, Digest digest) implements OwnerFrame {}

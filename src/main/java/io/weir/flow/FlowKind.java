@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.flow;
 
-/**
- * Classifies a flow by the feature that a peer needs in order to take it over. The kinds are listed in the order in
- * which Weir gained them, so a peer that supports one kind also supports all kinds before it.
- */
+/** How a flow is forwarded. The order matters: an older Weir version supports only the first few kinds. */
 public enum FlowKind {
     PLAIN,
     SPLICED,

@@ -6,7 +6,7 @@ public interface FlowListener {
     /** Reports that the data path has established a new flow, or has taken over a flow replicated from a peer. */
     void opened(FlowRecord flow, long nanos);
 
-    /** Reports that the flow has seen a FIN or an RST, or that an earlier RST has turned out to be spoofed. */
+    /** Reports a change in the flow's FIN or RST flags. */
     void closeFlagsChanged(FlowRecord flow, long nanos);
 
     /** Reports that the flow has ended, or that this node no longer owns it. */

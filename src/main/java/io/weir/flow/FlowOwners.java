@@ -37,8 +37,8 @@ record FlowOwners(
     }
 
     /**
-     * Sends a flow's new FIN and RST flags to the peers, if the flow still exists. It may be gone, because events from
-     * different CPUs can arrive out of order. Sending the flags then would make the peers recreate the flow.
+     * Tells the peers that a flow is closing. Events can arrive out of order, so first check that the flow still
+     * exists.
      */
     void closeFlagsChanged(FlowRecord flow, long eventAt, long now) {
         if (index.flows().containsExact(index.flows().of(flow))) {
@@ -51,9 +51,8 @@ record FlowOwners(
     }
 
     /**
-     * Prevents stale replicas when a new flow reuses an old flow's addresses and ports. Normally a peer overwrites its
-     * old replica with the new flow. But a peer whose Weir version does not support the new flow never receives it. So
-     * tell that peer explicitly that the old flow has ended.
+     * When a new flow replaces another, peers that do not support the new flow would keep the old one. Tells them to
+     * delete it.
      */
     private void closeReplaced(FlowRecord flow, long eventAt, long now) {
         if (flow.kind() != FlowKind.PLAIN && index.contains(flow)) {

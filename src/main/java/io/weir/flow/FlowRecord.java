@@ -9,18 +9,13 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * An established flow, in the form in which nodes replicate it. It has ages instead of timestamps, because the clocks
- * of hosts differ. The ages are in milliseconds, because converting a {@link Duration} needs slow divisions, and there
- * can be millions of flows.
+ * An established flow, as sent to other nodes. Times are relative, because the nodes' clocks differ.
  *
- * @param vip the address and port that the client connects to. Protocol, client and VIP identify the flow
- * @param proxy the name of the proxy that accepted the flow; empty if that proxy has been removed
- * @param ageMillis the time since the flow was established
- * @param idleMillis the time since the flow's last packet, accurate to about a second
- * @param splice the TCP sequence offset and window scales, if Weir answered the client's handshake itself
- * @param source the source NAT address that the target sees instead of the client's address
- * @param directReturn how packets reach the target, if the flow uses direct server return
- * @param closeFlags the FINs and RSTs seen so far. They are ignored when nodes compare their flows
+ * @param proxy the proxy's name; empty if the proxy was removed
+ * @param idleMillis accurate to about a second
+ * @param splice present if Weir answered the client's handshake itself
+ * @param source present if the flow uses source NAT
+ * @param closeFlags the FINs and RSTs seen so far
  */
 public record FlowRecord(
         Protocol protocol,

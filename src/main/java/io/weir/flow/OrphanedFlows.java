@@ -10,12 +10,8 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Takes over the flows of a peer that is gone. If the peer is known to be dead, this happens at once. A peer that was
- * only stopped, or that this node has not seen yet, may still be forwarding. Such a peer first gets {@link
- * Replication#LEAVE_GRACE} to return.
- *
- * <p>The takeover has two rounds. First, each live node takes its share of the flows, by rendezvous hashing. This can
- * miss flows if the nodes disagree about who is alive. So after another wait, this node takes all remaining flows.
+ * Takes over the flows of a peer that has died or left. The live nodes divide the flows among themselves. They may
+ * disagree about who is alive, so this node later takes any flows that remain.
  */
 final class OrphanedFlows {
 
@@ -28,8 +24,8 @@ final class OrphanedFlows {
     private final Map<NodeId, AbsentPeer> absentPeers = new TreeMap<>();
 
     /**
-     * @param isDivided whether the absent node's flows have already been divided among the live nodes
-     * @param triesLeft how many more times to try taking over leftover flows. A try fails if the flow table is full
+     * Tracks the takeover of an absent peer's flows. They are first divided among the live nodes. Flows that do not fit
+     * are retried later.
      */
     private record AbsentPeer(boolean isDivided, int triesLeft, long dueAt) {}
 
@@ -81,7 +77,7 @@ final class OrphanedFlows {
                 absentPeers.put(owner, new AbsentPeer(true, absent.triesLeft() - 1, now + ABSENCE_NANOS));
                 if (absent.triesLeft() == 1) {
                     replicas.removeAll(
-                            owner); // last attempt: discard the replicas that did not fit into the flow table
+                            owner); // give up on the remaining flows
                 }
             } else {
                 divide(owner, peers, now);

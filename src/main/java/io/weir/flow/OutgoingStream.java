@@ -21,10 +21,10 @@ import java.util.concurrent.TimeUnit;
  */
 final class OutgoingStream {
 
-    /** The limit on unacknowledged data. It covers ten seconds at 10,000 flow events per second. */
+    /** The most data that may await the peer's ACK: about 100,000 flow events. */
     static final int MAX_UNACKNOWLEDGED_BYTES = 2 << 20;
 
-    /** A flow table scan pauses while this many frames are unacknowledged. This keeps scans from delaying events. */
+    /** The send window for bulk transfers, in frames. It is small, to keep live updates fast. */
     private static final int WINDOW = 4;
 
     static final long LINGER_NANOS = 2_000_000;
@@ -112,7 +112,7 @@ final class OutgoingStream {
         return own.omittedCount();
     }
 
-    /** Counts the flows that the peer may lack: unacknowledged flows, and flows that the peer does not support. */
+    /** Returns how many of our flows the peer may be missing. */
     long unacknowledged() {
         return own.omittedCount() + (inFlight.isEmpty() && batch.isEmpty() ? 0 : own.opens() - ackedOpens);
     }
@@ -137,8 +137,7 @@ final class OutgoingStream {
         if (batch.isEmpty()) {
             batchSince = now;
         }
-        // Start a new frame if the current one is old or full. All flows in a frame share one timestamp, so a flow
-        // added much later would look too old to the peer.
+        // Start a new frame if the current one is full or its timestamp is stale.
         if (now - batchSince <= SCAN_LINGER_NANOS && batch.add(open, flow)) {
             return true;
         }
@@ -202,8 +201,7 @@ final class OutgoingStream {
         if (state == State.HELLO_SENT && now - lastHello >= HELLO_RETRY_NANOS && queue.isEmpty()) {
             sendHello(now);
         }
-        // The peer is waiting for this node's flows, which only the next table scan can send. Until then, send HELLO as
-        // a keepalive. Otherwise the peer would give up and report itself ready without those flows.
+        // Repeat HELLO as a keepalive, so that the peer keeps waiting for our flows.
         if (state == State.WAITING && now - lastHello >= HELLO_RETRY_NANOS && inFlight.isEmpty()) {
             enqueueHello(now);
         }

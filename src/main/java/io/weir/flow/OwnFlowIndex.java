@@ -8,18 +8,14 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * An index of the hashes of this node's own flows. Peers verify their replicas against its checksums.
- *
- * <p>Flow events keep the index up to date. If an event is lost, the next table scan repairs the index.
- */
+/** Maintains checksums over this node's flows. Peers compare them to detect replication errors. */
 final class OwnFlowIndex {
 
     static final BitSet ALL = IntStream.range(0, FlowFingerprint.BUCKETS).collect(BitSet::new, BitSet::set, BitSet::or);
 
     private final FlowFingerprintSet flows;
 
-    /** The flows of each newer kind. Checksums for an older peer must omit the kinds that it does not support. */
+    /** The flows that older Weir versions may not support, grouped by kind. */
     private final Map<FlowKind, FlowFingerprintSet> byKind = new EnumMap<>(FlowKind.class);
 
     /** A cached lambda, to avoid one allocation per flow. */
@@ -114,7 +110,7 @@ final class OwnFlowIndex {
             return omittedSets().mapToInt(FlowFingerprintSet::size).sum();
         }
 
-        /** Counts the flows opened since this process started, except those that this view's peer cannot use. */
+        /** The number of flows opened since startup, counting only the kinds that the peer supports. */
         long opens() {
             return Arrays.stream(index.opened, 0, holds.ordinal() + 1).sum();
         }

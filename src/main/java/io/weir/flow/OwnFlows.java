@@ -11,10 +11,7 @@ public interface OwnFlows {
     /** Looks up the flow with the same protocol, client and VIP as the given one. Its target may differ. */
     Optional<FlowRecord> find(FlowRecord flow);
 
-    /**
-     * Starts sending probes to the endpoints of all idle TCP flows, and does not wait for the replies. The probes
-     * detect connections whose FIN or RST passed through another node.
-     */
+    /** Starts sending keepalive probes on all idle TCP flows, to find those that have closed. */
     void probeIdle();
 
     long count();
@@ -26,9 +23,8 @@ public interface OwnFlows {
     long lostEvents();
 
     /**
-     * Returns the id of the flow table. The id changes when the table is recreated, as after a reboot, but not when
-     * only the process restarts. Peers use the id to find out why this node no longer reports a flow. If the id is
-     * unchanged, the flow has ended. If the id is new, the flow was lost together with the old table.
+     * Returns the flow table's id. It changes only when the table is recreated, which tells peers that this node lost
+     * its flows.
      */
     long tableId();
 

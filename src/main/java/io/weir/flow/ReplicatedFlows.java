@@ -15,33 +15,25 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Stores replicas of one peer's flows in this node's kernel. Times are in nanoseconds.
- *
- * <p>If both nodes claim to own a flow, the node that still sees its packets wins (see {@link #MARGIN}), and the other
- * keeps a replica. If the peer ends a flow that this node still forwards, this node resends the flow to the peer.
- *
- * <p>To check that the nodes are in sync, this class also keeps a hash of each flow that the peer reports. This
- * includes flows that did not fit into the kernel's table, up to a limit ({@link #CAPACITY_FACTOR}).
+ * Stores copies of one peer's flows in this node's kernel. Also keeps a hash of each flow, to check that both nodes are
+ * in sync. Times are in nanoseconds.
  */
 final class ReplicatedFlows {
 
     /**
-     * If this node and a peer both claim a flow, they compare when each last saw a packet, at growing intervals. Those
-     * times are precise to only a second, so this node yields only if the peer's time is later by this margin.
+     * When two nodes claim a flow, the one with the more recent packet wins. This margin allows for imprecise
+     * timestamps.
      */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
 
-    /**
-     * After the replica table overflows, wait until 1/16 of the table is free before requesting the missing flows. Each
-     * request is expensive, because the peer resends whole hash buckets.
-     */
+    /** Resending flows is costly, so ask for a resend only when at least 1/16 of the table is free. */
     private static final int FREE_DIVISOR = 16;
 
     /**
-     * This node tracks at most (this factor × the replica table's capacity) flows per peer. It ignores further flows,
-     * and is then out of sync until it has room to request them again.
+     * For each peer, we track up to twice as many flows as the replica table can hold. The rest are requested again
+     * later.
      */
     private static final int CAPACITY_FACTOR = 2;
 
@@ -72,7 +64,7 @@ final class ReplicatedFlows {
 
     // These fields count the peer's flows for ReplicationStatus.
     long refused; // flows for which this node had no room
-    long kept; // flows not stored as replicas, because this node forwards them itself
+    long kept; // flows that this node forwards itself
     long unknown; // flows whose target or proxy is not configured on this node
 
     ReplicatedFlows(NodeId owner, FlowOwners owners) {
@@ -164,7 +156,7 @@ final class ReplicatedFlows {
         return differing.isEmpty();
     }
 
-    /** Asks this peer to resend a flow, in case our replica was overwritten with another peer's version. */
+    /** Requests a fresh copy of a flow, because ours may have been overwritten. */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
         if (flows.contains(fingerprint)) {
@@ -193,16 +185,14 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Cleans up the replicas of flows that this peer no longer reports. The first matching rule applies:
-     * <ol>
-     * <li>If another peer reports the flow, the replica is reassigned to that peer.
-     * <li>If this peer has lost its flow table, the connection may still be open, so this node takes it over.
-     *     Every node with a replica does so, because none of them knows whether other replicas exist.
-     * <li>Otherwise the flow has ended, and the replica is removed. This is the normal case.
-     * </ol>
+     * Handles the flows that the peer no longer reports:
+     * <ul>
+     * <li>A flow that has ended is removed.
+     * <li>A flow that has moved is assigned to its new owner.
+     * <li>A flow that the peer lost, as in a reboot, is taken over.
+     * </ul>
      *
-     * @param allSynced whether every peer has finished reporting its flows. Rule 1 needs these reports, so the cleanup
-     *     is postponed for up to {@link #DROP_NANOS} while some are missing
+     * @param allSynced whether all peers have sent their flows; if not, the cleanup is briefly postponed
      */
     void dropStale(boolean allSynced, long now) {
         if (!hasUnreported || !allSynced && now - unreportedSince < DROP_NANOS) {
@@ -224,10 +214,7 @@ final class ReplicatedFlows {
         hasUnreported = false;
     }
 
-    /**
-     * Whether the peer has lost its flow table, for example in a reboot, and this node has yet to take over the flows
-     * that were replicated from that table.
-     */
+    /** Whether the peer's flow table has been replaced, for example by a reboot. */
     private boolean hasNewTable() {
         return replicas.tableId(owner).orElse(tableId) != tableId;
     }
@@ -266,10 +253,7 @@ final class ReplicatedFlows {
         }
     }
 
-    /**
-     * Applies the FIN and RST flags that a peer reported just before it closed a flow. This node needs them to close
-     * its own copy of the flow. {@link #apply} would miss them, because it uses only each flow's last event.
-     */
+    /** Applies the FIN and RST flags from the flow's previous event, which {@link #apply} skips. */
     private void applySkippedCloseFlags(
             List<Change> changes, long[] fingerprints, int index, long delayMillis, long now) {
         for (int i = index - 1; i >= 0; i--) {
@@ -310,11 +294,11 @@ final class ReplicatedFlows {
         handOver(handovers);
     }
 
-    /** Looks for another peer that also has this flow, to become the replica's owner. Returns false if none. */
+    /** Hands the replica over to another peer that has the same flow. Returns false if there is none. */
     private boolean reassign(FlowRecord flow, Map<NodeId, List<FlowRecord>> handovers) {
         NodeId other = owners.otherOwner(owner, flow).orElse(null);
         if (other == null) {
-            owners.requestFromOthers(owner, flow); // this replica may have overwritten another peer's
+            owners.requestFromOthers(owner, flow); // a peer may have another version of this flow
             return false;
         }
         List<FlowRecord> batch = handovers.computeIfAbsent(other, _ -> new ArrayList<>());
@@ -341,8 +325,7 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.addRefused(flows.of(flow), now));
         flows.flag(flows.of(result.unknown()));
-        // result.kept() lists the flows that both this node and the peer claim to own. Schedule an attempt to agree on
-        // one owner. The loser's copy becomes a replica, so skip flows that the peer cannot store as replicas.
+        // Both nodes claim the kept flows. Queue these conflicts to be resolved later.
         result.kept().stream()
                 .filter(flow -> owners.supports(owner, flow))
                 .forEach(flow -> requests.addConflict(flows.of(flow), owners.ownBucket(flow), now));

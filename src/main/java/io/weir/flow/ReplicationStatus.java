@@ -8,19 +8,16 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The status of flow replication. A replica is this node's copy of a peer's flow.
+ * The status of flow replication.
  *
- * @param peers the connected peers, and disconnected peers that still have replicas here
- * @param inSync whether this node has all flows of all connected peers
- * @param own the number of flows that this node owns and sends to its peers; zero if it has no peer
- * @param shadows the number of replicas
- * @param capacity the maximum number of replicas
- * @param unprotected the number of this node's flows that no live peer has acknowledged yet
- * @param lagMedian the median delay until a peer applies a data path event; zero if there was no event in the last
- *     minute
- * @param lag99 the 99th percentile of that delay
- * @param malformed the number of malformed frames
- * @param otherVersion the number of frames that were dropped because of an unknown version
+ * @param inSync whether this node has all flows of its connected peers
+ * @param own how many flows this node replicates to peers
+ * @param shadows how many peer flows are stored here
+ * @param capacity how many peer flows fit here
+ * @param unprotected how many local flows no peer has acknowledged
+ * @param lagMedian the median replication delay; zero when idle
+ * @param malformed how many frames were invalid
+ * @param otherVersion how many frames had an unknown version
  */
 public record ReplicationStatus(
         Map<NodeId, Peer> peers,
@@ -43,18 +40,15 @@ public record ReplicationStatus(
     /**
      * The replication status of one peer.
      *
-     * @param linked whether the link to the peer is up
-     * @param told whether all flows of this node have been sent to the peer
-     * @param inSync whether this node has all of the peer's flows
-     * @param shadows the number of the peer's flows that are replicated here
-     * @param underwayBytes the bytes sent to the peer and not yet acknowledged
-     * @param sentBytes the bytes sent since the link came up
-     * @param receivedBytes the bytes received since this node started
-     * @param restarts how often this node or the peer had to start over and resend all of its flows
-     * @param repairs how often the peer had to resend only a part of its flows
-     * @param refused the number of the peer's flows that did not fit into the replica table
-     * @param kept the number of the peer's flows that were not stored, because this node forwards them itself
-     * @param unknown the number of the peer's flows whose target is not configured here
+     * @param told whether we have sent all our flows
+     * @param inSync whether we have received all its flows
+     * @param shadows its flows that we store
+     * @param underwayBytes bytes sent but not yet acknowledged
+     * @param restarts the number of full resyncs
+     * @param repairs the number of partial resyncs
+     * @param refused its flows that did not fit here
+     * @param kept its flows that we forward ourselves
+     * @param unknown its flows whose target we do not know
      */
     public record Peer(
             boolean linked,

@@ -29,7 +29,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationThread.class);
 
-    /** Holds one second of events at 16,000 connections/s with 4 events each. A full queue takes about 10 MB. */
+    /** About one second of events at 16,000 connections/s. Takes up to 10 MB. */
     private static final int EVENT_QUEUE_CAPACITY = 65_536;
 
     private static final int FRAME_QUEUE_CAPACITY = 64;
@@ -130,7 +130,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         enqueue(now -> exchange.vipMoves.routed(moved, now));
     }
 
-    /** Reports a configuration change. Peers are then asked to resend the flows whose targets were unknown here. */
+    /** Reports that this node's configuration has changed. */
     public void configured() {
         enqueue(_ -> exchange.onConfigured());
     }

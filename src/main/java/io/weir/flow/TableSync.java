@@ -3,12 +3,7 @@ package io.weir.flow;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * One scan of this node's flow table. The scan sends the flows to every peer that requested them before it began, and
- * corrects the {@link OwnFlowIndex}.
- *
- * <p>The scan runs at the speed of the slowest peer. A peer that accepts no data for five seconds is left out.
- */
+/** Sends this node's flow table to the peers that asked for it. The slowest peer sets the pace. */
 final class TableSync implements AutoCloseable {
 
     private static final long STALL_TIMEOUT_NANOS = 5_000_000_000L;

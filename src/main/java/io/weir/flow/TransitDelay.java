@@ -6,10 +6,7 @@ package io.weir.flow;
  */
 final class TransitDelay {
 
-    /**
-     * Shorter network delays are not added to a replicated flow's age, which saves an allocation. The resulting error
-     * is far below the 500 ms that the data path tolerates.
-     */
+    /** Network delays below this value are ignored. The data path tolerates errors of up to 500 ms. */
     static final long NEGLIGIBLE_MILLIS = 50;
 
     private static final long DRIFT_INTERVAL_MILLIS = 10_000;

@@ -22,8 +22,8 @@ import java.util.Set;
 final class VipMoves {
 
     /**
-     * How long a node waits after gaining a VIP before it takes over the VIP's flows. In this time, neighbours switch
-     * to the new node. It must exceed 2 s, because the old node gives up only flows that have been idle that long.
+     * When a VIP moves here, wait this long before claiming its flows. The old node releases them only after 2 s
+     * without traffic.
      */
     static final Duration DELAY = Duration.ofSeconds(3);
 
@@ -53,8 +53,7 @@ final class VipMoves {
 
     void routed(Set<IpAddress> moved, long now) {
         gained.addAll(moved);
-        // After a VIP move, two nodes may both own a flow. Probe the connections to resolve that: the node that
-        // receives the reply becomes the only owner.
+        // Two nodes may now own the same flow. Send a probe: the node that gets the reply keeps the flow.
         needsProbes = true;
         changedAt = now;
     }
@@ -76,8 +75,7 @@ final class VipMoves {
     }
 
     /**
-     * Whether this is an open TCP flow whose VIP has moved to this node. Closed flows are not taken over, because two
-     * nodes would then log them.
+     * Whether this is an open TCP flow whose VIP has moved to this node. Taking over a closed flow would log it twice.
      */
     private boolean hasMovedHere(FlowRecord flow) {
         return flow.protocol() == Protocol.TCP

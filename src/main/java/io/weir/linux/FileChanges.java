@@ -150,7 +150,7 @@ public final class FileChanges implements AutoCloseable {
             entries.add(new DirectoryEntry(directory, name));
         }
         if ((mask & RENAMED) != 0) {
-            writing = false; // a rename may have replaced the watched file, so stop waiting for its writer
+            writing = false; // the half-written file may have been replaced
         }
         if ((mask & WATCH_REMOVED) != 0) {
             directories.remove(watch);

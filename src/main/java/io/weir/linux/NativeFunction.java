@@ -38,8 +38,8 @@ public final class NativeFunction {
     private static final int MAX_ARGS = 7;
 
     /**
-     * The one method handle for all native functions. It declares every argument as a pointer, even integers, because
-     * Java keeps memory alive during a call only if it is passed as a pointer.
+     * Calls any native function. All arguments are declared as pointers, so that Java keeps their memory alive during
+     * the call.
      */
     private static final MethodHandle CALL = LINKER.downcallHandle(
             FunctionDescriptor.of(JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS),
@@ -81,8 +81,8 @@ public final class NativeFunction {
     }
 
     /**
-     * Returns a fast method handle for a libbpf function that accesses one map entry. Always invoke it as {@code int
-     * (int, pointer, pointer, long)}. A C function with fewer parameters ignores the extra arguments.
+     * Returns a fast handle for a libbpf map function. Its signature is always {@code int (int, pointer, pointer,
+     * long)}. The C function ignores any extra arguments.
      */
     public static MethodHandle fastHandle(String name) {
         return LINKER.downcallHandle(

@@ -12,8 +12,9 @@ import java.lang.foreign.SymbolLookup;
 import java.util.Optional;
 
 /**
- * AES-256-GCM from OpenSSL's libcrypto, with a 12-byte nonce and a 16-byte tag. Thread-safe. Java's own AES is too slow
- * (20 MB/s): it needs the C2 JIT compiler to use the CPU's AES instructions, and Weir runs without C2.
+ * AES-256-GCM from OpenSSL, with a 12-byte nonce and a 16-byte tag. Thread-safe.
+ *
+ * <p>Weir disables the C2 compiler, which makes Java's own AES too slow.
  */
 @SuppressWarnings("restricted") // this package exists for native access
 public final class NativeGcm {

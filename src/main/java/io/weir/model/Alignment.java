@@ -5,10 +5,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Compares two versions of a list, and finds each element's old index by object identity. If the lists differ in only
- * one place, this takes one pass and no hashing.
- */
+/** Finds where each element of a new list was in the old list. Elements are compared with {@code ==}. */
 public final class Alignment {
 
     private Alignment() {}

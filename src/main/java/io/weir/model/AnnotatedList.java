@@ -35,7 +35,7 @@ import java.util.RandomAccess;
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    /** The extra values attached to this list. A key is a setting's default value, and maps to its actual value. */
+    /** The extra values attached to this list, at most one of each type. */
     private final Map<Object, Object> notes;
 
     private AnnotatedList(List<T> elements, Map<Object, Object> notes) {
@@ -44,9 +44,9 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     }
 
     /**
-     * Returns a copy of the list with an extra value (a "note") attached. It replaces any note of the same kind.
+     * Returns a copy of the list with {@code note} attached.
      *
-     * @param defaultValue identifies the kind of note by that kind's default, such as {@code CheckOptions.NONE}
+     * @param defaultValue the note's default, which also serves as its lookup key
      */
     public static <T, N> List<T> of(List<T> elements, N note, N defaultValue) {
         if (!(elements instanceof AnnotatedList) && Objects.equals(note, defaultValue)) {

@@ -46,10 +46,9 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
     }
 
     /**
-     * A prefix of source NAT addresses, which BGP announces so that the targets' replies reach the load balancer. It is
-     * either a network that all nodes announce, or a host route for one of this node's own source addresses.
+     * The BGP status of a prefix of source NAT addresses.
      *
-     * @param withheld the reason why the prefix is not announced; empty if it is announced
+     * @param withheld the reason, if the prefix is not announced
      */
     public record Source(Cidr prefix, Optional<String> withheld) {
 

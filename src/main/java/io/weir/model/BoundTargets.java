@@ -21,8 +21,8 @@ public final class BoundTargets {
     }
 
     /**
-     * Checks two rules for link-local targets. First, two targets must differ in more than just their interface.
-     * Second, Weir must be attached to each target's interface, or it would miss the target's replies.
+     * Validates link-local targets. Each needs a unique address and port, and must be on an interface that Weir is
+     * attached to.
      */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> report) {
         Set<String> attached = new HashSet<>(settings.replyInterfaces().orElse(List.of()));

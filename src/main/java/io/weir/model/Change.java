@@ -4,11 +4,8 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * A value that differs between two configurations.
- *
- * @param path the value's path, with list elements by name: {@code proxies[web].default-target[10.0.0.1:80].weight}
- * @param before the old value in the file's notation; empty if it was added
- * @param after the new value in the file's notation; empty if it was removed
+ * A configuration value that was added, removed or modified. {@code path} says where, such as {@code
+ * proxies[web].listen.port}. The values are formatted as in the configuration file.
  */
 public record Change(String path, Optional<String> before, Optional<String> after, boolean needsRestart) {
 

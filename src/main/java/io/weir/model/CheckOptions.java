@@ -8,16 +8,16 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * What a {@link HealthCheck} sends and expects. Nodes compare their checks by this record's {@code toString}. The
- * record must therefore have no maps or sets, whose iteration order can differ between nodes.
+ * What a {@link HealthCheck} sends and expects. Do not add maps or sets: {@code toString} must be the same on every
+ * node.
  *
- * @param steps the exchanges over TCP, TLS or UDP; for HTTP, one step with the expected body text
+ * @param steps the data to send and the replies to expect
  * @param method the HTTP method; empty for GET
- * @param headers additional HTTP headers, each as {@code Name: value}
- * @param query the name that a DNS check looks up
- * @param user the user name for a database login without a password
- * @param role the replication role that a database must have
- * @param command the name of a program in {@link Settings#commands}
+ * @param headers extra HTTP headers, as {@code Name: value}
+ * @param query the DNS name to look up
+ * @param user the database user
+ * @param role the required database replication role
+ * @param command a name from {@link Settings#commands}
  */
 public record CheckOptions(
         List<Step> steps,
@@ -54,7 +54,7 @@ public record CheckOptions(
             /** Text, encoded as UTF-8. */
             TEXT,
             HEX,
-            /** A Java regular expression in which each character matches one byte. Valid only for responses. */
+            /** A Java regular expression, matched against the raw bytes of the response. */
             REGEX
         }
 

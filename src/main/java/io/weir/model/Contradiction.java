@@ -38,12 +38,9 @@ public sealed interface Contradiction {
     record LinkLocal(int proxy, Endpoint target, Why why) implements Contradiction {
 
         public enum Why {
-            /** Unused: Weir no longer requires a link-local target to be on the same interface as its clients. */
+            /** No longer used. Kept for API compatibility. */
             NEEDS_TC,
-            /**
-             * The link-local target's interface is not in {@code :reply-interfaces}, so Weir would miss its replies.
-             * They would be lost, because the kernel never forwards link-local packets.
-             */
+            /** The target's replies would be lost, because they arrive on an interface that Weir does not watch. */
             REPLIES_MISSED,
             /** Another link-local target has the same address and port, and differs only in its interface. */
             ALIKE
@@ -61,7 +58,7 @@ public sealed interface Contradiction {
         }
     }
 
-    /** Unused: Weir no longer refuses targets with the loopback address ::1. */
+    /** No longer used. Kept for API compatibility. */
     record Loopback(int proxy, Endpoint target) implements Contradiction {
 
         public String text() {

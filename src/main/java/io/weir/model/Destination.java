@@ -38,11 +38,10 @@ public sealed interface Destination {
     }
 
     /**
-     * A destination that must be looked up: either a host name or a {@link TargetSource} (SRV records or a file).
+     * A destination that is resolved periodically.
      *
-     * @param host a DNS name, or the {@link TargetSource#text}
-     * @param port 1 to 65535, or 0 for the port that the client connected to. Always 0 for a target source
-     * @param refresh the time between two lookups
+     * @param host a host name, {@code srv:NAME} or {@code file:PATH}
+     * @param port used only with a host name; 0 keeps the port that the client connected to
      */
     record Named(String host, int port, Duration refresh) implements Destination {
         @Override

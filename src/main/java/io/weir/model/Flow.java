@@ -68,13 +68,8 @@ public record Flow(
     public record Totals(long packetsToTarget, long bytesToTarget, long packetsToClient, long bytesToClient) {}
 
     /**
-     * Describes how to join the two TCP connections of an SNI-routed flow. Weir makes one handshake with the client and
-     * another with the target, so it must translate sequence numbers and window scales.
-     *
-     * <p>The values never change during a connection, so they can tell apart two connections with the same ports.
-     *
-     * @param offset the shift that Weir applies to the target's sequence numbers, modulo 2^32
-     * @param scales the encoded window scales, 1 to 255; only the data path interprets them
+     * With SNI routing, Weir makes separate TCP handshakes with the client and the target. This record holds the
+     * resulting differences in sequence numbers and window scales. They never change during a connection.
      */
     public record Splice(int offset, int scales) {
 

@@ -47,7 +47,7 @@ public record Group(List<Target> targets) {
                 : options().getOrDefault(target.destination(), TargetOptions.NONE);
     }
 
-    /** Returns the optional targets. A start or reload succeeds even if their host names do not resolve. */
+    /** Returns the targets whose DNS lookup is allowed to fail. */
     public Set<Destination> optional() {
         return AnnotatedList.note(targets, Set.of());
     }

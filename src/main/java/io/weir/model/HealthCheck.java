@@ -88,8 +88,8 @@ public record HealthCheck(
     }
 
     /**
-     * Returns a copy that expects these HTTP status codes. If {@code codes} is a plain list, the copy keeps this
-     * check's {@link #options()}. If it is an {@link AnnotatedList}, the copy gets the options stored in that list.
+     * Returns a copy that expects these HTTP status codes. A list taken from another check may bring that check's
+     * {@link #options()} with it.
      */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));
@@ -107,10 +107,7 @@ public record HealthCheck(
         };
     }
 
-    /**
-     * Returns a text that identifies this check and is the same in every process. Default {@link CheckOptions} are left
-     * out, so that older Weir versions, which have no check options, compute the same text.
-     */
+    /** Returns a string that identifies this check across nodes and Weir versions. */
     public String identity() {
         return withCodes(expectedCodes.stream().sorted().toList()).values().stream()
                         .filter(value -> !value.equals(CheckOptions.NONE))

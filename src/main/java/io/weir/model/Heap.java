@@ -9,8 +9,8 @@ public final class Heap {
     public static final long LIMIT = Runtime.getRuntime().maxMemory();
 
     /**
-     * The maximum number of values in one EDN or JSON document, counting keys and brackets. The limit keeps a parsed
-     * document within a quarter of the heap, at up to 90 bytes per value. A proxy with one route has about 50 values.
+     * The maximum number of values in an EDN or JSON document. At up to 90 bytes per value, a parsed document fits in a
+     * quarter of the heap.
      */
     public static final int MAX_VALUES = (int) Math.min(1_000_000, LIMIT / 384);
 

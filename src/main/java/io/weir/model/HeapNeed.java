@@ -22,7 +22,7 @@ public final class HeapNeed {
 
     private static final long CHECKED_STATE_BYTES = 6_500;
 
-    /** The extra heap bytes for a target that has its own health check settings, at the peak during a reload. */
+    /** The extra heap bytes for a target with its own health check settings. */
     private static final long CHECK_BYTES = 2_500;
 
     /** The extra heap bytes for each address that a target's host name resolves to. */
@@ -37,11 +37,10 @@ public final class HeapNeed {
     private HeapNeed() {}
 
     /**
-     * The heap budget for host names that resolve to several addresses. Each name's first address is not charged to
-     * this budget, because the configuration's own heap estimate covers it.
+     * Limits memory use when host names resolve to many addresses.
      *
-     * @param bytes the total budget in bytes
-     * @param each the bytes needed per address, keyed by host name
+     * @param bytes the heap available for additional addresses
+     * @param each for each host name, the bytes that one more address takes
      */
     public record AddressRoom(long bytes, Map<String, Long> each) {
 

@@ -7,8 +7,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Normalizes a Unicode domain name as browsers do (UTS #46, nontransitional). {@link java.net.IDN} is outdated: it
- * turns faß.de into fass.de, a different domain. The ICU library would double the size of Weir's dependencies.
+ * Normalizes a Unicode domain name as browsers do (UTS #46). We avoid {@link java.net.IDN}, which wrongly turns faß.de
+ * into fass.de.
  */
 final class Idna {
 

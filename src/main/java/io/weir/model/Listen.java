@@ -13,10 +13,9 @@ import java.util.stream.Stream;
 /**
  * Specifies which connections a proxy accepts.
  *
- * @param interfaces the interfaces to attach to; if empty, they are derived from the host's addresses
- * @param ports at least one port or range, sorted and without overlaps
- * @param address the first VIP (see {@link #addresses}). If empty, the listener matches any destination address, or
- *     only this host's addresses if {@link #isLocal} is true
+ * @param interfaces the interfaces to listen on; detected if empty
+ * @param ports the ports, which must not overlap
+ * @param address the first VIP; empty for a wildcard listener
  */
 public record Listen(
         List<String> interfaces, List<PortRange> ports, Optional<IpAddress> address, Set<Protocol> protocols) {
@@ -46,7 +45,7 @@ public record Listen(
         this(interfaces, List.of(PortRange.of(port)), address, protocols);
     }
 
-    /** Extra fields of Listen, attached to its interface list. New record components would break the public API. */
+    /** Fields that were added to Listen after its public API was frozen. */
     private record Hidden(List<IpAddress> extraVips, boolean isLocal) {
         static final Hidden NONE = new Hidden(List.of(), false);
     }
@@ -93,10 +92,10 @@ public record Listen(
     }
 
     /**
-     * Returns the configured interfaces, if any. Otherwise picks the interfaces whose subnets contain the VIPs. For a
-     * wildcard listener or a VIP outside all subnets, picks every interface that has an address.
+     * Chooses this listener's interfaces. Prefers the configured ones, then those in a VIP's subnet, and finally all
+     * that have an address.
      *
-     * @param networks the subnets of the host's interfaces, by interface name
+     * @param networks the subnets, by interface name
      */
     public List<String> interfacesAmong(Map<String, Set<Cidr>> networks) {
         if (!interfaces.isEmpty()) {

@@ -11,15 +11,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A listener with its targets. A proxy also has {@linkplain ProxyOption options}, which are not record components (see
- * {@link AnnotatedList}). To preserve the options, copy a proxy only through its {@code with} methods.
+ * A load-balanced service. A connection is routed by its TLS server name, or else by its client address, or else to
+ * {@code defaultGroup}. If several source routes match, the longest prefix wins.
  *
- * @param name a unique name, 1 to 64 of {@code [A-Za-z0-9._-]}
- * @param defaultGroup the targets for clients without a matching route
- * @param sourceRoutes routes by client address; the most specific route wins
- * @param sniRoutes routes by TLS server name; they take precedence over source routes
- * @param sessionPersistence whether the client's address alone chooses the target of the default group
- * @param circuitBreaker the proxy's circuit breaker; empty to use the one in the settings
+ * <p>To change a proxy, use its {@code with} methods. They preserve its {@linkplain ProxyOption options}.
+ *
+ * @param sessionPersistence whether a client always gets the same target in {@code defaultGroup}
+ * @param circuitBreaker empty to use the global setting
  */
 public record Proxy(
         String name,
@@ -164,9 +162,8 @@ public record Proxy(
     }
 
     /**
-     * Whether full NAT translates between IPv4 and IPv6. If {@link ProxyOption#CROSS_FAMILY} is not set, Weir
-     * translates only if it has to: when a VIP has no target of its own IP version in the default group. A host name is
-     * assumed to resolve to both versions.
+     * Whether clients and targets may use different IP versions in full NAT. Unless configured, this is turned on when
+     * needed, such as for an IPv6 VIP with only IPv4 targets.
      */
     public boolean crossesFamilies() {
         return option(ProxyOption.MODE) == Mode.FULL_NAT

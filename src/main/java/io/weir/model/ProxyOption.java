@@ -51,7 +51,7 @@ public final class ProxyOption<T> {
     /** Whether a target is chosen for each UDP datagram, not per flow. Ignored with {@link #STORED_PERSISTENCE}. */
     public static final ProxyOption<Boolean> PER_DATAGRAM = new ProxyOption<>("perDatagram", false);
 
-    /** The source NAT addresses. Default: {@link Settings#sourceAddresses}. With an empty list, Weir chooses them. */
+    /** Overrides the global source NAT addresses. An empty list means "choose automatically". */
     public static final ProxyOption<Optional<List<IpAddress>>> SOURCE_ADDRESSES = new ProxyOption<>(
             "sourceAddresses", Optional.empty(), value -> value.ifPresent(ProxyOption::checkSourceAddresses));
 
@@ -103,8 +103,8 @@ public final class ProxyOption<T> {
     public static final ProxyOption<OnUnhealthy> ON_UNHEALTHY = new ProxyOption<>("onUnhealthy", OnUnhealthy.KEEP);
 
     /**
-     * Session persistence through a table that remembers each client's target. The option applies to source routes as
-     * well as to the default targets, and overrides {@link Proxy#sessionPersistence}.
+     * Remembers each client's target in a table. Overrides {@link Proxy#sessionPersistence}, and also applies to source
+     * routes.
      */
     public static final ProxyOption<Optional<StoredPersistence>> STORED_PERSISTENCE =
             new ProxyOption<>("storedPersistence", Optional.empty());

@@ -37,10 +37,9 @@ public final class Rules {
     }
 
     /**
-     * Validates the proxies, and reports each contradiction to {@code report}.
+     * Validates the proxies, and passes each error to {@code report}.
      *
-     * @param before returns a proxy's last valid version, so that validation can skip the unchanged parts. Conflicts
-     *     between proxies are still detected
+     * @param before looks up a proxy's last valid version, so that unchanged parts can be skipped
      */
     public static void check(
             List<Proxy> proxies,
@@ -203,7 +202,7 @@ public final class Rules {
         }
     }
 
-    /** Whether a target occurs twice. Comparing targets as text is slow, so only groups with host names do it. */
+    /** Whether a target occurs twice in the group. */
     private static boolean hasDuplicates(Group group) {
         boolean hasNames = group.hasTarget(target -> target.destination() instanceof Destination.Named);
         Set<Object> seen = HashSet.newHashSet(group.targets().size());

@@ -68,8 +68,8 @@ public final class SavedText {
     }
 
     /**
-     * Detects the encoding. All supported files start with an ASCII character, so a zero in the first two bytes means
-     * UTF-16 even without a byte-order mark.
+     * Detects the encoding from the first bytes. Assumes that the text starts with a byte-order mark or an ASCII
+     * character.
      */
     private static Charset charset(byte[] bytes) {
         int[] start = new int[4];

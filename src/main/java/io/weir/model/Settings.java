@@ -144,7 +144,7 @@ public record Settings(
         return copyWith(copy -> copy.control = other);
     }
 
-    /** Settings stored in an {@link AnnotatedList}, because new record components would break the public API. */
+    /** Settings that were added after this record's public API was frozen. */
     private record Hidden(
             List<IpAddress> sourceAddresses,
             List<Cidr> sourceNetworks,
@@ -170,10 +170,7 @@ public record Settings(
         return copyWith(copy -> copy.sourceAddresses = List.copyOf(addresses));
     }
 
-    /**
-     * Returns the prefixes that contain the source NAT addresses of all nodes. Every node announces these prefixes by
-     * BGP, so that replies to a failed node's address reach another node.
-     */
+    /** Returns the networks that hold the cluster's source NAT addresses. Every node announces them by BGP. */
     public List<Cidr> sourceNetworks() {
         return hidden().sourceNetworks();
     }
@@ -196,7 +193,7 @@ public record Settings(
         return copyWith(copy -> copy.bgp = other);
     }
 
-    /** Returns the command lines that health checks, notifications and the address hook may run, keyed by name. */
+    /** Returns the external commands that Weir may run, by name. */
     public Map<String, List<String>> commands() {
         return hidden().commands();
     }
@@ -214,7 +211,7 @@ public record Settings(
         return copyWith(copy -> copy.revisions = enabled);
     }
 
-    /** Returns the name of the command that makes a cloud route VIPs and NAT addresses to the VRRP master. */
+    /** Returns the name of the command that moves cloud IP addresses to this node on failover. */
     public Optional<String> addressHook() {
         return hidden().addressHook();
     }

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Validates {@link Settings#sourceNetworks}, the prefixes that nodes announce by BGP for source NAT addresses. */
+/** Validates the {@code :source-networks} setting. */
 public final class SourceNetworks {
 
     /** The shortest IPv4 prefix to announce by BGP. A shorter one is probably a typo, and would hijack traffic. */
@@ -16,10 +16,7 @@ public final class SourceNetworks {
 
     private SourceNetworks() {}
 
-    /**
-     * Returns a warning if a NAT source address could break connections in a BGP cluster. The address must be unique to
-     * this node. It must also lie in {@code :source-networks}, so that replies reach a peer if this node fails.
-     */
+    /** Checks that connections from this NAT source address would survive a BGP failover. Returns a warning if not. */
     public static Optional<String> risk(IpAddress address, Proxy proxy, Settings settings) {
         if (proxy.sourceAddresses(settings).stream().noneMatch(listed -> listed.family() == address.family())) {
             return Optional.of("connections of " + proxy.name() + " end when routers send them to another node: write"

@@ -7,13 +7,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A place where a node discovers targets: DNS SRV records or a file.
+ * A source of targets for service discovery: DNS SRV records or a file.
  *
- * <p>In a {@link Group}, a source is encoded as a host name with a prefix, such as {@code srv:_pg._tcp.example.com}.
- * The colon distinguishes it from a real host name. This encoding avoids a new subtype of the sealed {@link
- * Destination}, which would break exhaustive switches in users' programs.
+ * <p>It is not a subtype of the sealed {@link Destination}, because a new subtype would break users' switch statements.
  *
- * @param location the DNS name, or the file's path. A relative path starts at the configuration file's directory
+ * @param location the DNS name, or the file's path (relative to the configuration file)
  */
 public record TargetSource(Kind kind, String location) {
 
@@ -35,10 +33,7 @@ public record TargetSource(Kind kind, String location) {
         }
     }
 
-    /**
-     * @throws IllegalArgumentException if the location looks like a port. A file named "80" would be written as
-     *     {@code file:80}, which means port 80 of the host "file"
-     */
+    /** Rejects a location that looks like a port, because {@code file:80} would be parsed as HOST:PORT. */
     public TargetSource {
         if (isPort(location)) {
             throw new IllegalArgumentException("'" + location + "' looks like a port");
@@ -81,9 +76,9 @@ public record TargetSource(Kind kind, String location) {
     }
 
     /**
-     * Returns a destination that represents this SRV name or target file in a {@link Group}.
+     * Wraps this source in a {@link Destination}, so that it can be listed as a target.
      *
-     * @param refresh the interval between DNS lookups of SRV records and host names
+     * @param refresh the time between DNS lookups
      */
     public Destination.Named destination(Duration refresh) {
         return new Destination.Named(text(), 0, refresh);

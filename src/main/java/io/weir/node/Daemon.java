@@ -62,7 +62,7 @@ public final class Daemon implements Configurations, AutoCloseable {
     private final Rebalancer rebalancer;
     private final Scheduler scheduler = new Scheduler();
 
-    /** Created at the end of startup, because a new notifier at once tells systemd that the node is ready. */
+    /** Empty until startup ends, because creating it reports readiness to systemd. */
     private volatile Optional<SystemdNotifier> systemd = Optional.empty();
 
     /** @throws IllegalStateException if a port is in use; the node is then stopped and its setup is undone */
@@ -157,10 +157,7 @@ public final class Daemon implements Configurations, AutoCloseable {
         requests.request("the file has changed");
     }
 
-    /**
-     * Requests a reload if the configuration file itself was edited during startup. A changed ".checksum" is ignored,
-     * because it only means that a separate access list file was edited.
-     */
+    /** Reloads if the configuration file changed during startup. Ignores changes to access list files (".checksum"). */
     private void reloadIfChanged(ConfigSource config) {
         try {
             if (reload.preview(config.read()).stream()

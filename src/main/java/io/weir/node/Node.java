@@ -228,7 +228,7 @@ public final class Node implements AutoCloseable {
         stateStore.start();
         pools.start();
         NodeOutages.register(this, pinPath, pinLock.isAdopted());
-        // Polling must stop first at shutdown. So give it its own scheduler: the resource added last closes first.
+        // Resources close in reverse order. Add this one last, so that polling stops first.
         resources.add(new Scheduler(), Scheduler::close).every("outages", OutageWatch.INTERVAL, outages::poll);
     }
 

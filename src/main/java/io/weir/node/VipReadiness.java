@@ -36,19 +36,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether this node may hold the VIPs. Also implements standby, in which the node hands its VIPs to a peer.
- *
- * <p>The decision reaches keepalived through the {@link ReadyFile}, and BIRD through the {@link Announcer}. In a cloud,
- * keepalived first elects a master, and the {@link AddressHook} then moves the VIPs to that node.
+ * Decides whether this node may hold the VIPs, and informs keepalived and BIRD. Also hands the VIPs to a peer when the
+ * node enters standby.
  */
 final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /**
-     * When entering standby, how long to wait for a peer's first sync, and then again for the VIPs to leave. The second
-     * wait must cover 3 runs of keepalived's check script.
-     */
+    /** The timeout for each step of entering standby. It must give keepalived time to run its check script 3 times. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);

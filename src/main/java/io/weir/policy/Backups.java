@@ -8,11 +8,8 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides which backup targets of a group get traffic. Backups are used while fewer than {@code minTargets} primary
- * targets are available.
- *
- * <p>With {@code :failback false}, a target that has failed over to a backup becomes a last resort, even after it
- * recovers. Among such targets, primaries are still preferred to backups.
+ * Decides which backup targets get traffic. Backups are used while fewer than {@code minTargets} primaries are
+ * available.
  */
 public record Backups(int minTargets, UseBackups use) {
 
@@ -31,8 +28,8 @@ public record Backups(int minTargets, UseBackups use) {
         }
 
         /**
-         * Whether the target is available. If it is unchecked, or only a peer reports it as down, assume that it is
-         * healthy: with {@code :failback false}, a mistaken switch to a backup would be permanent.
+         * Whether the target can take traffic. To avoid a needless failover, assume that it is healthy until a failure
+         * is confirmed.
          */
         private boolean canServe() {
             return (origin == UnhealthyOrigin.NONE ? asActive() : asActive().without(Cause.UNHEALTHY)).isAvailable();
@@ -53,7 +50,7 @@ public record Backups(int minTargets, UseBackups use) {
                 .toList();
     }
 
-    /** Selects the backups to use when too few primaries are up. If all targets are down, unhealthy ones qualify. */
+    /** Selects the backups to use when too few primaries are up. */
     private Predicate<Member> activated(List<Member> members) {
         long primaries = members.stream()
                 .filter(member -> member.rank() == PRIMARY && member.canServe())

@@ -8,15 +8,13 @@ import java.util.OptionalDouble;
 import java.util.stream.Stream;
 
 /**
- * One target of a group with everything that affects its share of new connections.
+ * A target's configured weight, and the factors that adjust it.
  *
- * @param weight the configured weight, 0 to 65535
- * @param among how many addresses share the weight equally; above 1 only if a host name has several addresses
- * @param exclusions all exclusions that apply, most important first
- * @param halfOpenShare the fraction of its weight (0 to 1) that the target gets while its circuit is half-open
- * @param recoveryPercent the percentage of the weight (1 to 100) during slow start; otherwise 100
- * @param connectionsFactor normally 1. The unweighted least-connections algorithm sets it to {@code 1 / weight}, which
- *     makes the weights of all targets equal
+ * @param among how many addresses the target's host name has
+ * @param exclusions why the target should get no traffic, main reason first
+ * @param halfOpenShare scales the weight while the circuit breaker is half-open
+ * @param recoveryPercent scales the weight during slow start
+ * @param connectionsFactor scales the weight for least connections
  */
 public record Candidate(
         int weight,

@@ -29,7 +29,7 @@ public enum Cause {
         this.adjective = adjective;
     }
 
-    /** Whether this cause excludes a target even when all other targets have failed. */
+    /** A hard cause keeps a target out of service even if no other target is left. */
     boolean isHard() {
         return hard;
     }

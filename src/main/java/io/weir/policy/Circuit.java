@@ -37,10 +37,7 @@ public sealed interface Circuit {
 
     Circuit CLOSED = new Closed(ErrorWindow.EMPTY);
 
-    /**
-     * How long a circuit stays half-open after its trial connections succeed, in case the target then resets them. This
-     * allows 1 s for an RST to arrive, and 1 s for Weir to notice it.
-     */
+    /** A target may accept a connection and then reset it. So wait this long before trusting a successful trial. */
     long SETTLE_MS = 2000;
 
     /** A half-open circuit waits at least this long for its trial connections: twice the default SYN timeout. */
@@ -56,7 +53,7 @@ public sealed interface Circuit {
      */
     record Open(long since, boolean held, long usual, String why) implements Circuit {}
 
-    /** The target gets a few trial connections. {@code usual} is its normal connection count per sliding window. */
+    /** The target is being tested with a few connections. */
     record HalfOpen(Trial trial, long usual) implements Circuit {}
 
     sealed interface Event {
@@ -169,7 +166,7 @@ public sealed interface Circuit {
         return since.isPresent() && now >= since.getAsLong() + delayMs;
     }
 
-    /** A half-open circuit doubles its target's weight at this interval. The minimum is the 1 s sampling period. */
+    /** Returns the time between weight increases for a recovering target. */
     private static long stepMs(CircuitBreaker breaker) {
         return Math.max(1000, breaker.resetTimeout().toMillis() / 10);
     }

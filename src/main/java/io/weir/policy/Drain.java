@@ -76,11 +76,10 @@ public sealed interface Drain {
         }
 
         /**
-         * A new count of the target's remaining connections.
+         * The number of connections left on all nodes, including half-open ones. Count them only after the target's
+         * weight has become 0.
          *
-         * @param connections the established and half-open connections from this proxy to the target, summed over all
-         *     nodes. They are counted after the target's weight has become 0
-         * @param uncounted peers that have not reported yet; the drain cannot complete without them
+         * @param uncounted the peers that have not reported yet
          */
         record Counted(long connections, Set<NodeId> uncounted) implements Event {
             public Counted(long connections) {

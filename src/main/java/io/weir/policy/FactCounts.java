@@ -1,19 +1,19 @@
 package io.weir.policy;
 
 /**
- * Counters of the cluster's exchange of facts. A fact is one target's health, circuit or drain state.
+ * Statistics on the facts that nodes share, such as "this target is unhealthy".
  *
- * @param known the facts currently known, including those about targets that are not configured here
- * @param said facts sent by this node
- * @param heard facts received from peers, new or not
- * @param changed received facts that were new
- * @param exchanges how often this node has started to compare its facts with a peer's
- * @param agreed how many of those comparisons were completed
- * @param ahead facts with a timestamp more than a minute ahead of this host's clock
- * @param malformed invalid frames that were dropped
- * @param otherVersion dropped frames from nodes of another version
- * @param noRoom facts about unconfigured targets that were dropped because too many were stored
- * @param gossipLost gossip dropped because it arrived too fast; the next comparison repairs the loss
+ * @param known facts stored
+ * @param said facts sent
+ * @param heard facts received
+ * @param changed new facts received
+ * @param exchanges syncs started
+ * @param agreed syncs completed
+ * @param ahead facts dated over a minute in the future
+ * @param malformed invalid frames
+ * @param otherVersion frames with an unsupported version
+ * @param noRoom facts dropped for lack of space
+ * @param gossipLost messages dropped under overload
  */
 public record FactCounts(
         long known,

@@ -4,13 +4,8 @@ import io.weir.model.NodeId;
 import java.util.Optional;
 
 /**
- * A node's hybrid logical clock (Kulkarni et al., 2014). It advances with the wall clock and with the peers'
- * timestamps, and never goes back.
- *
- * <p>If a peer's timestamp is far in the future, the clock ignores it, so that a wrong time cannot spread. The peer's
- * data still carries that timestamp. To supersede such data, get a later timestamp from {@link #after}.
- *
- * @param time the last time that was sent or received
+ * A hybrid logical clock (Kulkarni et al., 2014). It ignores timestamps far in the future, so that one wrong clock
+ * cannot affect the others.
  */
 public record HybridClock(HybridTime time) {
 
@@ -21,7 +16,7 @@ public record HybridClock(HybridTime time) {
         return new HybridClock(new HybridTime(0, 0, node));
     }
 
-    /** Returns the clock advanced to the wall time, or by one logical tick if the wall time is not ahead. */
+    /** Returns a later clock, even if the wall time has not advanced. */
     public HybridClock tick(long wallMs) {
         return wallMs > time.millis()
                 ? new HybridClock(new HybridTime(Math.min(wallMs, HybridTime.MAX_MILLIS), 0, time.node()))

@@ -31,7 +31,7 @@ public record Imbalance(List<Load> loads, int reconnecting) {
     public int[] shares() {
         int[] shares = new int[loads.size()];
         int remaining = reconnecting + loads.stream().mapToInt(Load::open).sum();
-        // Put the busiest targets first: ties then round their shares up, so fewer connections have to move.
+        // When connections do not divide evenly, prefer to leave the extra ones on the busiest targets.
         List<Integer> unlimited =
                 new ArrayList<>(IntStream.range(0, shares.length).boxed().toList());
         unlimited.sort(Comparator.comparing(i -> -loads.get(i).open()));
@@ -71,12 +71,7 @@ public record Imbalance(List<Load> loads, int reconnecting) {
                         Math.abs(loads.get(i).open() - shares[i]) <= Math.max(1, (long) shares[i] * percent / 100));
     }
 
-    /**
-     * Returns temporary weights for a rebalance. Underloaded targets get a positive weight, and all others get 0.
-     *
-     * @param isLeastConnections if false, a target's weight is the number of connections that it lacks. If true, its
-     *     normal weight is enough, because the least-connections algorithm already favours the least loaded targets
-     */
+    /** Returns temporary weights that send new connections only to underloaded targets. */
     public int[] steeringWeights(boolean isLeastConnections) {
         int[] surplus = surplus();
         int[] weights = new int[surplus.length];
@@ -93,11 +88,10 @@ public record Imbalance(List<Load> loads, int reconnecting) {
     }
 
     /**
-     * Divides the lookup table's slots among the targets during a rebalance. Every target gets at least one slot.
-     * Otherwise the data path would treat it as out of service: the target would lose its UDP flows and pending
-     * handshakes, and could not serve as a fallback for other targets.
+     * Returns each target's slot count during a rebalance. The minimum is 1, because a target without slots would lose
+     * its UDP flows.
      *
-     * @param steering the temporary weights from {@link #steeringWeights}; at least one must be positive
+     * @param steering the temporary weights; at least one must be positive
      */
     public static int[] slots(int[] steering, int size) {
         return IntStream.of(Apportionment.of(steering, size - steering.length))

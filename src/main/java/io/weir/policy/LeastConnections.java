@@ -5,12 +5,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Adjusts weights so that targets with fewer connections get more new ones. This reduces an imbalance to its cube root:
- * a target that would have 8 times as many connections as the others ends up with twice as many.
+ * Adjusts weights so that targets with fewer connections get more new ones. Kept only for API compatibility.
  *
- * <p>This class remains only for API compatibility. Nodes now do least-connections balancing in the data path.
- *
- * @param levels the factor by which each target's weight is multiplied
+ * @param levels each target's weight multiplier
  */
 public record LeastConnections(Map<Endpoint, Double> levels) {
 
@@ -32,13 +29,10 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     }
 
     /**
-     * Shifts new connections towards less loaded targets, by updating each target's weight multiplier ("level").
+     * Adjusts the weights one step in favour of the less loaded targets. An EXPONENT above 2 would make the loads
+     * oscillate.
      *
-     * <p>Each call moves the multiplier one step towards (geometric mean of all loads / this target's load)². An
-     * exponent above 2 would balance the loads more evenly, but would make them oscillate.
-     *
-     * @param loads the targets that may get connections; a new or returning target starts with a multiplier of 1
-     * @param weighted true if load means connections / weight; false if it means connections
+     * @param weighted whether to divide each connection count by the target's weight
      */
     public LeastConnections after(Map<Endpoint, Load> loads, boolean weighted) {
         Map<Endpoint, Double> logarithms = new TreeMap<>();
@@ -46,7 +40,7 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
                 .mapToDouble(load -> weighted ? load.weight() : 1)
                 .average()
                 .orElse(1);
-        // Add about one connection to each target's count. This avoids log(0), and damps the effect of small counts.
+        // The term 1 / meanWeight avoids log(0).
         loads.forEach((endpoint, load) -> logarithms.put(
                 endpoint, Math.log(load.connections() / (weighted ? load.weight() : 1) + 1 / meanWeight)));
         double mean = mean(logarithms);

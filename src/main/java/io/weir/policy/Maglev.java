@@ -12,11 +12,10 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * Weighted consistent hashing. See Eisenbud et al., "Maglev: A Fast and Reliable Software Network Load Balancer" (NSDI
- * 2016), section 3.4. All nodes compute the same table, because it depends only on the targets, weights and size.
+ * Weighted Maglev consistent hashing (Eisenbud et al., NSDI 2016, section 3.4). The result is deterministic, so all
+ * nodes build the same table.
  *
- * <p>The targets take turns claiming free slots, each in its own pseudo-random order. Unlike the paper, we first give
- * each target a quota of slots. This makes each target's share accurate to within one slot.
+ * <p>Unlike the paper, we give each target a quota of slots, to keep its share accurate.
  */
 public final class Maglev {
 
@@ -31,8 +30,8 @@ public final class Maglev {
     }
 
     /**
-     * Returns each target's address, without the port, as its hash key. Groups that differ only in their ports then
-     * send a client to the same host. Repeated addresses are numbered in port order: 10.0.0.1, 10.0.0.1#2 and so on.
+     * Returns the targets' addresses as hash keys. Ports are left out, so that a client reaches the same host on every
+     * port. Duplicates get a suffix, as in 10.0.0.1#2.
      */
     public static String[] hosts(List<Endpoint> targets) {
         String[] names = new String[targets.size()];
@@ -87,10 +86,7 @@ public final class Maglev {
         /** A bitmap of the filled slots. It fits in the L1 cache, which speeds up the search for free slots. */
         private final long[] taken;
 
-        /**
-         * Lists the remaining free slots once the table is nearly full, when probing for them becomes slow. Any array
-         * length gives the same table. A length proportional to the square root of the table size is fastest.
-         */
+        /** The last few free slots. In a nearly full table, scanning this list is faster than probing. */
         private final int[] freeSlots;
 
         TableFiller(int size, String[] names, int[] order) {
@@ -144,10 +140,7 @@ public final class Maglev {
             return slot;
         }
 
-        /**
-         * A faster {@link #nextFree} for a nearly full table. It calculates which free slot the probe sequence would
-         * reach first. Reaching a slot takes {@code (slot - next) / skip} probes, modulo the table size.
-         */
+        /** Returns the same slot as {@link #nextFree}, but is faster when the table is nearly full. */
         private int nearestFree(int rank, int free) {
             if (free == freeSlots.length) {
                 listFreeSlots();

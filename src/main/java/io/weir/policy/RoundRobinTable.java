@@ -13,22 +13,14 @@ import java.util.stream.Stream;
 
 /** Builds the weighted round-robin table. Each target gets evenly spaced slots, in proportion to its weight. */
 public final class RoundRobinTable {
-    /**
-     * The minimum number of table slots per target. Each target needs 2 entries in the group's member list, and that
-     * list has only one entry per 16 table slots. See {@code bpf/select/members.h}.
-     */
+    /** The data path needs at least this many slots per target; see {@code bpf/select/members.h}. */
     private static final int SLOTS_PER_MEMBER = 32;
 
     private static final int MEMBERS_FOR_COUNTS = 4;
 
     private RoundRobinTable() {}
 
-    /**
-     * Returns the possible table sizes, best first. The best size holds a whole number of round-robin cycles, so that
-     * no target is skipped or repeated when the table wraps around.
-     *
-     * @param defaults the sizes that {@link TableSize} allows for the group
-     */
+    /** Returns the possible table sizes, best first. The best is a multiple of the round-robin cycle. */
     public static List<Integer> sizes(int[] weights, List<Integer> defaults) {
         int divisor = gcd(weights);
         long cycle = Arrays.stream(weights).asLongStream().sum() / divisor;
@@ -66,10 +58,7 @@ public final class RoundRobinTable {
         return IntStream.range(0, size).map(slot -> cycle[slot % cycle.length]).toArray();
     }
 
-    /**
-     * Returns each target's starting offset in the table, as a fraction of the distance between its slots. Targets of
-     * equal weight would compete for the same slots, so they get different offsets, such as 0.25 and 0.75.
-     */
+    /** Gives each target an offset between 0 and 1, to stagger targets of equal weight. */
     private static double[] phases(int[] weights) {
         double[] phases = new double[weights.length];
         Map<Integer, List<Integer>> byWeight =

@@ -1,12 +1,8 @@
 package io.weir.policy;
 
 /**
- * A target's connection counts for one sampling interval. A connection can start in one interval and fail in a later
- * one, for example when its SYN times out.
- *
- * @param started new TCP connections
- * @param concluded successful handshakes + failed handshakes + failed health checks
- * @param errors failed handshakes + failed health checks + resets just after a handshake
+ * How many connection attempts started, finished and failed during one interval. A failed health check counts as a
+ * finished attempt with an error.
  */
 public record Sample(long started, long concluded, long errors) {
 
@@ -20,10 +16,8 @@ public record Sample(long started, long concluded, long errors) {
     }
 
     /**
-     * Creates a sample from the increments of the data path's counters and from failed health checks.
+     * Creates a sample from the event counts of one interval.
      *
-     * @param syns new connections
-     * @param handshakeResets handshakes answered with RST
      * @param earlyResets connections that the target reset within a second of the handshake
      */
     public static Sample of(
@@ -41,10 +35,7 @@ public record Sample(long started, long concluded, long errors) {
         return new Sample(started + other.started, concluded + other.concluded, errors + other.errors);
     }
 
-    /**
-     * Returns {@code errors / concluded}, capped at 1. Errors can outnumber handshakes, because a connection's reset
-     * can fall into a later sample than its handshake.
-     */
+    /** Returns the error rate, from 0 to 1. */
     public double errorRate() {
         return errors == 0 ? 0 : (double) errors / Math.max(errors, concluded);
     }

@@ -30,11 +30,10 @@ public sealed interface SharedFact {
     }
 
     /**
-     * The result of a node's health checks. When two results are merged, the later one wins.
+     * A target's health as reported by one node. The latest report wins.
      *
-     * @param verified false if "healthy" is only an assumption, for example because the sender has stopped checking. Any
-     *     node that finds the target unhealthy overrides such a result
-     * @param manual whether an operator set the result. It stays in force until the checks change the target's status.
+     * @param verified false if the node only assumes that the target is healthy
+     * @param manual whether an operator set the result
      */
     record Health(boolean healthy, String error, boolean verified, boolean manual, HybridTime at)
             implements SharedFact {
@@ -65,12 +64,10 @@ public sealed interface SharedFact {
     }
 
     /**
-     * The shared state of a circuit breaker. When two nodes disagree, the state with the higher epoch wins. If the
-     * epochs are equal, the open state wins. So a node with outdated state cannot close a circuit that has since
-     * reopened.
+     * A circuit breaker's shared state. In a conflict, the higher epoch wins.
      *
-     * @param epoch a counter that starts at 1 and increases each time the circuit closes
-     * @param held whether the operator opened the circuit, in which case only the operator can close it
+     * @param epoch incremented each time the circuit closes
+     * @param held true if an operator opened the circuit
      */
     record Circuit(long epoch, boolean open, boolean held, String reason, HybridTime at) implements SharedFact {
 
@@ -94,14 +91,10 @@ public sealed interface SharedFact {
     }
 
     /**
-     * A target's drain state, as shared between nodes.
+     * Tells the peers whether a target is drained.
      *
-     * <p>A drain is identified by its start time. A cancellation names the drain that it cancels, so it cannot end a
-     * newer drain from another node. The target is drained unless the latest drain has been cancelled.
-     *
-     * @param startedAt the start time of the latest known drain, by the clock of the node that started it
-     * @param timeout the timeout of that drain
-     * @param cancelled the start time of the latest cancelled drain; empty if no drain was cancelled
+     * @param startedAt when the latest drain began
+     * @param cancelled all drains that began at or before this time are cancelled
      */
     record Drain(HybridTime startedAt, Duration timeout, Optional<HybridTime> cancelled) implements SharedFact {
 

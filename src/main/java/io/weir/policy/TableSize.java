@@ -14,10 +14,10 @@ public final class TableSize {
 
     private static final int PREFERRED_MIN = 4099;
 
-    /** The lowest-weight target should get this many table slots, so that its share is accurate to within 0.5 %. */
+    /** We aim for at least this many slots per target, to match the weights within 0.5 %. */
     private static final int SLOTS_PER_SHARE = 100;
 
-    /** Above this many targets, tables are capped at LARGEST_FOR_MANY slots. Larger ones take up to 30 ms to fill. */
+    /** With more targets than this, we cap the table size, because large tables are slow to fill. */
     private static final int MANY_TARGETS = 64;
 
     private static final int LARGEST_FOR_MANY = 262147;

@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  */
 public record Trial(long since, double firstShare, Sample seen, OptionalLong filledAt, OptionalLong passedAt) {
 
-    /** A target on trial keeps at least this fraction of its weight, so that it still gets a Maglev table slot. */
+    /** Below 1% of its normal weight, a target might get no traffic at all. */
     private static final double MIN_SHARE = 0.01;
 
     private static final double MAX_FIRST_SHARE = 0.25;
@@ -43,8 +43,8 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
     }
 
     /**
-     * Returns the fraction of its weight that the half-open target gets now. The fraction doubles every {@code stepMs},
-     * so that trial connections arrive even if traffic is low. It is 0 once enough trial connections have started.
+     * Returns the current weight multiplier. It keeps doubling until enough trial connections have started, and then
+     * drops to 0.
      */
     double share(long stepMs, long now) {
         long doublings = Math.min(30, Math.max(0, now - since) / stepMs);

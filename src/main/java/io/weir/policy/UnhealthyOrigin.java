@@ -4,12 +4,9 @@ import io.weir.model.WhenNoTarget;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/**
- * Why a target counts as unhealthy although this node has not seen it fail. Such a target gets new connections only if
- * its group has no healthy target left.
- */
+/** Why a target is only presumed unhealthy. Such a target can still be used as a last resort. */
 public enum UnhealthyOrigin {
-    /** The target's health is not in doubt: it is either healthy or known to have failed. */
+    /** The normal case: neither reason below applies. */
     NONE,
     /** The target passed this node's last check, but a peer reports it as failed. The peer itself may be at fault. */
     REPORTED,

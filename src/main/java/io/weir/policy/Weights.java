@@ -113,21 +113,16 @@ public final class Weights {
     public record Effective(int weight, int parts, Reason reason) {}
 
     /**
-     * Computes each candidate's effective weight, in order. An excluded target, such as an unhealthy one, gets 0, and
-     * the others share its weight. Slow start, a half-open circuit breaker and least connections also scale weights.
-     * Rounding uses the largest remainder method, and the earlier target wins a tie.
+     * Adjusts the configured weights for health, slow start and load. An unhealthy target normally gets 0, and the
+     * others take over its share.
      *
-     * <p>If every target is excluded or half-open, the configured weights apply as a last resort. This keeps half-open
-     * targets from getting all the traffic. A target that is {@link Candidate#isHardExcluded} still gets 0.
-     *
-     * @param whenNoTarget with {@link WhenNoTarget#REJECT}, an excluded target is never used as a last resort. If no
-     *     target is left, clients are rejected and can try elsewhere
+     * @param whenNoTarget what to do if all targets have failed: use them anyway, or reject clients
      */
     public static List<Effective> effective(List<Candidate> candidates, WhenNoTarget whenNoTarget) {
         boolean rejects = whenNoTarget == WhenNoTarget.REJECT;
         boolean anyAvailable = candidates.stream().anyMatch(Candidate::isAvailable);
         double[] exact = new double[candidates.size()];
-        // Do not replace this with +=, which rounds differently. All Weir versions must compute the same weights.
+        // All Weir versions must round this sum the same way, so keep using DoubleSummaryStatistics.
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);
@@ -153,8 +148,8 @@ public final class Weights {
     }
 
     /**
-     * Scales the weights so that they add up to {@code total}. Exception: for up to 8 targets and a total below 100,
-     * each weight is rounded separately to keep equal weights equal. So scaling [1 1] to 3 gives [2 2], not [2 1].
+     * Scales the weights to add up to {@code total}. In small groups the sum may be a little off, so that equal weights
+     * stay equal.
      */
     private static int[] shares(int[] parts, int total) {
         if (total >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {

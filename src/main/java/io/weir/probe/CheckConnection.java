@@ -102,10 +102,9 @@ final class CheckConnection implements AutoCloseable {
     }
 
     /**
-     * Tests the port without completing the TCP handshake, which MySQL and MariaDB would count as a failed login.
+     * Probes the port with SYN, SYN-ACK, RST. MySQL would count a full handshake as a failed login.
      *
-     * <p>Turning TCP_QUICKACK off delays the handshake's final ACK by 200 ms, so closing the socket in time sends an
-     * RST instead. If the close comes too late, the handshake completes and the server sees a reset connection.
+     * <p>Disabling TCP_QUICKACK holds back our ACK for 200 ms, which normally gives us time to send the RST.
      */
     void halfOpen() throws IOException {
         socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);

@@ -11,7 +11,7 @@ public enum CheckError {
     /** The target accepted the connection, but then closed it (FIN) without responding. */
     CONNECTION_CLOSED,
     TIMEOUT,
-    /** "No route to host": a route exists, but the router or the target does not answer, for example to ARP. */
+    /** "No route to host", typically because ARP got no answer. */
     NO_ROUTE,
     /** This host has no route to the target, or the link of that route is down. */
     NETWORK_UNREACHABLE,

@@ -7,8 +7,7 @@ import io.weir.model.Listen;
 import java.io.IOException;
 
 /**
- * Sends health checks the way direct server return (DSR) sends client packets. A check is addressed to the VIP, and the
- * data path delivers it to the chosen target.
+ * Routes health checks for direct server return. A check is addressed to the VIP, but delivered to one specific target.
  */
 public interface DsrCheckRouter {
 

@@ -25,13 +25,7 @@ import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Checks targets periodically, and reports when one becomes healthy or unhealthy. One thread starts the checks, and
- * each check runs on its own virtual thread.
- *
- * <p>Detecting a failed target normally takes at most {@code interval × unhealthy-threshold + timeout}. It can take
- * longer if the timeout exceeds the interval, because a check is skipped while the previous one is still running.
- */
+/** Checks targets periodically and reports changes in their health. Each check runs on its own virtual thread. */
 public final class HealthProber implements AutoCloseable {
 
     /** Receives check results. Calls are never concurrent, are in order for each target, and must not block. */
@@ -98,9 +92,7 @@ public final class HealthProber implements AutoCloseable {
         /** Whether a link or route changed during the running check. If so, a failing result is discarded. */
         private boolean hasRouteChanged;
 
-        /**
-         * Whether the target has failed a check since it was last healthy, not counting failures that this host caused.
-         */
+        /** Set when a check fails through the target's own fault. Cleared when the target is healthy again. */
         private boolean hasTargetFault;
 
         WatchedTarget(Probe probe, Status initial) {
@@ -111,10 +103,7 @@ public final class HealthProber implements AutoCloseable {
                     : new HealthTrack(probe.check(), initial, 0, 0, OptionalLong.empty());
         }
 
-        /**
-         * Whether a failed check should be retried, because this host's own link may have been down when it began. The
-         * link-up event can arrive too late to show this, so assume it if the previous check hit a local fault.
-         */
+        /** Whether this check may have failed only because our own link was still down. If so, it should be retried. */
         boolean mayHaveBegunWithoutLink(CheckResult result) {
             return track.status() == Status.UNHEALTHY
                     && last.orElse(null) instanceof CheckResult.Failed previous
@@ -196,7 +185,7 @@ public final class HealthProber implements AutoCloseable {
         });
     }
 
-    /** Rechecks at once each target whose last check failed because this host had no link or route to it. */
+    /** Rechecks the unreachable targets now. Call this when a link or route changes. */
     public synchronized void checkUnreachableTargets() {
         watched.forEach((target, entry) -> {
             if (entry.last.orElse(null) instanceof CheckResult.Failed failed

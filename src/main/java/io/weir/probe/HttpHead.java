@@ -33,12 +33,9 @@ final class HttpHead {
     }
 
     /**
-     * Reads up to the empty line that ends the header of the final response. Interim responses (RFC 9110, section 15.2)
-     * are skipped.
+     * Reads an HTTP response header, skipping interim (1xx) responses. May read ahead into the body.
      *
-     * @param in the stream, which is read in blocks, so part of the body may be consumed
-     * @throws EOFException if the stream ends early
-     * @throws UnexpectedException if the response is not HTTP/1, or its header is longer than {@link #MAX_BYTES}
+     * @throws UnexpectedException if the header is invalid or too long
      */
     static HttpHead read(InputStream in) throws IOException {
         HttpHead head = new HttpHead(in);

@@ -35,7 +35,7 @@ record MysqlCheck() implements Check {
 
     private static final int SIGNATURE_BYTES = 64;
 
-    /** Limits the rounds of authentication: the check sends no login packet with a higher sequence number. */
+    /** The highest sequence number that we send during login. */
     private static final int LAST_LOGIN_PACKET = 15;
 
     /**

@@ -22,7 +22,7 @@ public interface NameResolver {
         return "";
     }
 
-    /** The result of a name lookup. {@code isComplete} is true if it is known to list all the name's addresses. */
+    /** A lookup result. {@code isComplete} is false if addresses may be missing. */
     record Answer(Result v4, Result v6, boolean isComplete) {
 
         public Answer(Result v4, Result v6) {

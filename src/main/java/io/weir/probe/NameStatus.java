@@ -8,12 +8,9 @@ import java.util.Optional;
 /**
  * The DNS state of a host name.
  *
- * @param addresses the addresses in use, sorted. They survive failed lookups and restarts. It can take two DNS answers
- *     in a row without an address before that address is removed
- * @param lastSuccess the time of this process's last successful lookup
- * @param lastError why the last lookup failed; empty if it succeeded
- * @param refused the unusable addresses in the last answer, each with the reason
- * @param former earlier addresses that are no longer in use
+ * @param addresses the addresses in use, sorted; kept if a lookup fails
+ * @param refused the unusable addresses, each with the reason
+ * @param former the addresses no longer in use
  */
 public record NameStatus(
         String host,

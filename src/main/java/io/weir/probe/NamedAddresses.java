@@ -11,12 +11,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The IPv4 or IPv6 addresses that a host name has recently resolved to. Some DNS servers return only a subset in each
- * answer, so an address stays in use until it is missing from two consecutive answers. But if an answer has entirely
- * different addresses, they replace the old ones at once.
+ * A host name's recent addresses. Answers are merged, because some DNS servers return only a subset each time.
  *
- * @param missed for each address, the number of consecutive answers that lacked it
- * @param used the addresses in use, sorted
+ * @param missed how many answers in a row have omitted each address
  */
 record NamedAddresses(SortedMap<IpAddress, Integer> missed, List<IpAddress> used) {
 

@@ -41,8 +41,8 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns a copy that reaches the target as the proxy's traffic does, e.g. with a PROXY header or through a tunnel.
-     * Exception: a separate health check port is contacted directly, because it probably runs another service.
+     * Returns a copy that connects the way the proxy does, e.g. with a PROXY header. A separate health check port is
+     * still contacted directly.
      */
     public Probe behind(Proxy proxy) {
         List<Integer> codes = AnnotatedList.of(check.expectedCodes(), List.of(proxy), List.of());

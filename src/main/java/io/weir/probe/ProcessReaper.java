@@ -13,15 +13,13 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Kills the processes that a health check command leaves behind in its session. Killing the command's process group
- * would not be enough, because programs such as timeout(1) start a new group.
+ * Kills the processes that a health check command leaves behind. Daemons are spared if the command exited by itself.
  *
- * <p>A command such as ssh may start a daemon on purpose. So daemons are killed only if Weir had to kill the command
- * itself. They have left the session, and are recognized by an inherited environment variable.
+ * <p>Killing the process group is not enough, because programs such as timeout(1) start a new one.
  */
 public final class ProcessReaper implements AutoCloseable {
 
-    /** The delay before leftover child processes are killed, so that one scan of /proc can serve several checks. */
+    /** How long to wait before killing leftover processes. Waiting lets us kill them in batches. */
     private static final Duration BATCH_DELAY = Duration.ofMillis(200);
 
     /** The position of the session ID in /proc/PID/stat, counted from the first field after the name. */

@@ -14,10 +14,7 @@ import java.util.regex.Pattern;
  * role, a server that asks for a password counts as healthy.
  */
 record RedisCheck() implements Check {
-    /**
-     * Captures the first word of a Redis reply, which is a line or an array. The quantifiers are possessive, because
-     * backtracking in an unfinished line would take quadratic time.
-     */
+    /** Captures the first word of a Redis reply. Possessive quantifiers avoid quadratic backtracking. */
     private static final Pattern REPLY =
             Pattern.compile("^(?:\\*[0-9]+\\r\\n\\$[0-9]+\\r\\n)?([-+a-z]\\S*+)[^\\r\\n]*+\\r\\n");
 

@@ -22,7 +22,7 @@ final class ScheduleRunner<K> implements AutoCloseable {
 
     /**
      * @param clock the time in nanoseconds
-     * @param startTask starts a task under the lock, without blocking. It must skip a task that is still running
+     * @param startTask starts a task unless it is already running. It runs under the owner's lock, so it must not block
      */
     ScheduleRunner(Object owner, Schedule<K> schedule, LongSupplier clock, Consumer<K> startTask) {
         this.owner = owner;

@@ -9,7 +9,7 @@ import java.util.List;
 /** A TCP or TLS health check. It connects, and can then send configured data and check the response. */
 record StreamCheck() implements Check {
 
-    /** How long to wait for the greeting that a MySQL server sends first. MySQL targets need a login attempt. */
+    /** How long to wait for a MySQL server's greeting. */
     private static final int GREETING_TIMEOUT_MS = 100;
 
     @Override
@@ -37,7 +37,7 @@ record StreamCheck() implements Check {
             MysqlCheck.logIn(
                     connection.sendExpect(socket.getInputStream(), socket.getOutputStream()), MysqlCheck.DEFAULT_USER);
         } catch (IOException otherProtocol) {
-            // The login failed, so this is probably not MySQL. That is fine: the check only needs the TCP connection.
+            // Ignore the error: the check only needs the TCP connection to succeed.
         }
         return result;
     }

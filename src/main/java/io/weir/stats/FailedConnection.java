@@ -8,12 +8,12 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A failed connection attempt. It counts as failed even if Weir then tried another target.
+ * One entry in the log of connection failures.
  *
- * @param proxy the proxy's name; empty if the proxy was removed
- * @param target the target; empty if none was chosen
- * @param detail the data path's reason code, if any. The code {@code retried} means that Weir tried another target
- * @param isPending whether the handshake is still waiting for an answer. Pending attempts are not counted yet
+ * @param proxy the proxy's name, if it still exists
+ * @param target the chosen target, if any
+ * @param detail a reason code, such as {@code retried}
+ * @param isPending true if the handshake is unanswered but has not timed out yet
  */
 public record FailedConnection(
         Instant time,

@@ -45,12 +45,11 @@ public sealed interface FlowEvent {
     }
 
     /**
-     * The connection was established: TCP after its handshake, UDP after the second datagram.
+     * A connection was established. For UDP, this takes two datagrams.
      *
-     * @param handshake the time from the client's SYN to the target's reply, with microsecond precision; empty for UDP,
-     *     for a retransmitted SYN, and for a connection whose handshake this node did not see
+     * @param handshake the time from SYN to SYN-ACK, if it could be measured
      * @param promoted whether the connection was taken over from a peer
-     * @param age the time since the connection was established, on this node or on a peer
+     * @param age the time since it was established
      */
     record Opened(Instant time, Connection connection, Optional<Duration> handshake, boolean promoted, Duration age)
             implements FlowEvent {
@@ -61,12 +60,10 @@ public sealed interface FlowEvent {
     }
 
     /**
-     * The connection ended. This event normally comes some time after the last packet, because it is sent only when the
-     * flow expires from the flow table.
+     * The connection has ended and was removed from the flow table.
      *
-     * @param duration the time from establishment to the last packet. It is accurate to one kernel tick (1 to 10 ms) if
-     *     the connection ended with a FIN or RST, and otherwise to one second
-     * @param totals the traffic in each direction; zero unless statistics are enabled
+     * @param duration the time from the handshake to the last packet; may be off by a second
+     * @param totals zero unless statistics are enabled
      */
     record Closed(Instant time, Connection connection, Duration duration, Flow.Totals totals, Ending ending)
             implements FlowEvent {}

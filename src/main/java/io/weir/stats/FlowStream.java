@@ -16,9 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the data path's connection events, replaces proxy IDs and target indices with names, and distributes the events
- * to subscribers. The reader thread sleeps until the BPF program wakes it. A wakeup costs twenty times as much as
- * writing an event, so the thread pauses after each batch to let more events accumulate.
+ * Reads connection events from the data path and passes them to subscribers. Wakeups are expensive, so events are read
+ * in batches.
  */
 public final class FlowStream implements AutoCloseable {
 
@@ -28,7 +27,7 @@ public final class FlowStream implements AutoCloseable {
     /** The pause between event batches if flows are replicated. It is short, so that peers get updates quickly. */
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
-    /** The longest wait between reads. During an upgrade, events from the old BPF programs arrive without a wakeup. */
+    /** Poll at least this often, because the old BPF programs cannot wake us during an upgrade. */
     private static final int MAX_WAIT_MS = 200;
 
     private static final int BATCH_SIZE = 4096;
@@ -158,11 +157,11 @@ public final class FlowStream implements AutoCloseable {
     }
 
     /**
-     * The data path's request to send TCP keepalive probes for one connection. See {@code bpf/flow/probe.h}.
+     * A request to send TCP keepalives on a connection; see {@code bpf/flow/probe.h}.
      *
-     * @param source the client's address and port, as the target sees them
-     * @param target the target's address; empty if unknown, or in direct server return (the target uses the VIP)
-     * @param isDeleted true if this node has deleted the connection, so that client and target must be reset
+     * @param source the client as the target sees it
+     * @param target empty if unknown, or with direct server return
+     * @param isDeleted whether this node has deleted the connection
      */
     public record ProbeRequest(
             Flow.Peer client, Flow.Peer vip, Flow.Peer source, Optional<Endpoint> target, boolean isDeleted) {}

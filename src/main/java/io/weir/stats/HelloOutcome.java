@@ -2,13 +2,7 @@ package io.weir.stats;
 
 import java.util.Locale;
 
-/**
- * The result of reading a TLS ClientHello for SNI routing. The order must match {@code enum hello_outcome} in C.
- *
- * <p>A connection that matches no SNI route normally goes to a source route or the default target. With {@code
- * :when-no-name :reject}, four outcomes reset the connection instead: {@link #UNREADABLE}, {@link #NOT_TLS}, {@link
- * #SILENT} and {@link #INCOMPLETE}.
- */
+/** The result of reading a TLS ClientHello. The order must match {@code enum hello_outcome} in C. */
 public enum HelloOutcome {
     ROUTED,
     UNKNOWN_NAME,

@@ -121,10 +121,7 @@ record LogFormat(AccessLog.Format format, ZoneId zone) {
         return text.map(LogFormat::quoted).orElse("null");
     }
 
-    /**
-     * The common log format, {@code client - proxy [time] "PROTOCOL vip target" ending bytes-to-client}, followed by
-     * {@code bytes-to-target packets-to-target packets-to-client duration-ms} and the translated source, if any.
-     */
+    /** Formats a line in Common Log Format, with extra fields at the end. */
     private String commonLog(Line line) {
         Flow.Totals totals = line.totals();
         return line.field(connection -> connection.client().address()).orElse("-") + " - "

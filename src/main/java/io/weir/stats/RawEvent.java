@@ -46,6 +46,9 @@ public record RawEvent(
      */
     public record FlagsChanged(Duration age, Duration idle, int flags) implements Change {}
 
-    /** Asks user space to probe both ends of a TCP connection. {@code isDeleted} means that Weir is resetting it. */
+    /**
+     * Asks user space to send TCP keepalives to both ends of a connection. {@code isDeleted} means that Weir is
+     * resetting the connection.
+     */
     public record ProbeDue(boolean isDeleted) implements Change {}
 }

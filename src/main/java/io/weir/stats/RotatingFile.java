@@ -76,7 +76,7 @@ final class RotatingFile implements AutoCloseable {
 
     FileChannel open() throws IOException {
         if (current.isEmpty()) {
-            // The file is not opened with O_APPEND, because some file systems then refuse to truncate it.
+            // Avoid O_APPEND: on some file systems, it prevents truncation.
             OwnFiles.Opened opened = OwnFiles.open(path, OwnFiles.FOR_GROUP);
             FileChannel channel = opened.channel();
             try {

@@ -11,11 +11,10 @@ import java.util.function.Predicate;
 public interface TrackedFlows {
 
     /**
-     * A flow, with its proxy ID and target index in the data path.
+     * A flow, with its proxy ID and target index.
      *
-     * @param flow the connection. It has traffic counts only if they were requested and statistics are enabled
-     * @param isHidden whether the flow is hidden from connection lists because it has been idle for too long. Always
-     *     false for an open TCP connection
+     * @param flow the connection; has traffic counts only if they were requested and statistics are enabled
+     * @param isHidden whether connection lists omit the flow because it is idle
      */
     record TrackedFlow(Flow flow, int proxy, int target, boolean isHidden, Optional<TranslatedSource> source) {}
 

@@ -242,8 +242,7 @@ public final class AdminFixture implements AutoCloseable {
     }
 
     /**
-     * A fake reloader. {@code file()} changes nothing and returns a fixed result. {@code fromJson()} really applies the
-     * configuration from an API request.
+     * A test double: {@code fromFile()} returns a canned result, while {@code fromJson()} applies the configuration.
      */
     private final class FakeReload implements ManagedNode.Reload {
 

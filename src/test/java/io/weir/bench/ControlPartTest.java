@@ -21,7 +21,7 @@ class ControlPartTest {
     private static final double FAILS = Double.NaN;
 
     @Test
-    void two_versions_are_compared_by_the_median_ratio_of_their_times() throws Exception {
+    void the_comparison_uses_the_median_ratio() throws Exception {
         // The two versions take turns running first. The last six arguments are their times, in execution order:
         //   round 1: current 1, release 4   (ratio 0.25)
         //   round 2: release 10, current 4  (ratio 0.40, the median)
@@ -43,9 +43,7 @@ class ControlPartTest {
     }
 
     @Test
-    void a_comparison_tolerates_a_benchmark_failure_in_an_old_commit_but_not_in_a_release() throws Exception {
-        // The benchmark fails in the build that is used for comparison. If that build is an unreleased commit
-        // (REVISION), the report just gets a note. If it is a release, the comparison throws.
+    void a_failing_baseline_is_fatal_only_if_it_is_a_release() throws Exception {
         Row row = compareWith(REVISION, 2, 1, FAILS, 2);
 
         assertThat(row.values()).containsOnlyKeys("weir");
@@ -54,7 +52,7 @@ class ControlPartTest {
     }
 
     @Test
-    void a_benchmark_gets_a_scaling_goal_only_when_its_input_size_grows_tenfold() throws Exception {
+    void scalability_is_checked_only_when_the_input_grows_tenfold() throws Exception {
         List<Row> rows = run(Optional.empty(), List.of(1, 16, 160), 1, 2, 26);
 
         assertThat(rows)

@@ -15,7 +15,7 @@ class SamplesTest {
      */
     @ParameterizedTest
     @CsvSource({"1, 1, 1", "6, 1, 6", "9, 2, 8", "11, 2, 10", "31, 10, 22"})
-    void the_confidence_interval_of_the_median_matches_the_sign_test_tables(int count, int lowerRank, int upperRank) {
+    void confidence_intervals_agree_with_published_tables(int count, int lowerRank, int upperRank) {
         Samples descending = new Samples(
                 IntStream.range(0, count).mapToDouble(i -> count - i).toArray());
         Samples interval = descending.confidenceIntervalOfMedian();

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 class LogLinesTest {
 
     @Test
-    void stderr_is_the_journal_only_if_it_matches_JOURNAL_STREAM(@TempDir Path directory) throws Exception {
+    void weir_detects_whether_stderr_goes_to_journald(@TempDir Path directory) throws Exception {
         Path stream = Files.createFile(directory.resolve("stream"));
         Path other = Files.createFile(directory.resolve("other"));
         String deviceAndInode = Files.getAttribute(stream, "unix:dev") + ":" + Files.getAttribute(stream, "unix:ino");

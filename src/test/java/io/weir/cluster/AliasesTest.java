@@ -30,7 +30,7 @@ class AliasesTest {
     }
 
     @Test
-    void a_vip_resolves_to_this_node_after_this_node_has_answered_on_it() {
+    void a_node_can_learn_that_a_vip_points_to_itself() {
         aliases.learn(VIP, SELF, 0);
         assertThat(aliases.resolve(VIP, 1)).isEqualTo(SELF);
         assertThat(aliases.resolvesToMember(VIP, 1)).isTrue();

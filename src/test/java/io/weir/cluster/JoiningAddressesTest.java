@@ -33,7 +33,7 @@ class JoiningAddressesTest {
     }
 
     @Test
-    void the_join_timeout_restarts_when_a_seed_stops_refusing_connections() {
+    void a_refused_connection_resets_the_join_timeout() {
         assertThat(search.joining(_ -> false, 0)).containsExactly(SEED);
         assertThat(search.joining(_ -> true, TIMEOUT_NANOS)).isEmpty();
         assertThat(search.joining(_ -> false, TIMEOUT_NANOS + 1)).containsExactly(SEED);
@@ -41,9 +41,7 @@ class JoiningAddressesTest {
 
     @Test
     void a_node_does_not_wait_for_a_seed_that_is_an_alias_of_a_member() {
-        // A starting node waits for its seed nodes to join. Here, SEED is just another name for PEER, which has already
-        // joined, so there is nothing to wait for. This must still hold after TTL_NANOS, when the cached mapping from
-        // SEED to PEER expires.
+        // SEED is a host name for PEER, which has already joined.
         aliases.learn(SEED, PEER, 0);
         members.add(PEER);
         assertThat(search.joining(_ -> false, Aliases.TTL_NANOS)).isEmpty();

@@ -31,10 +31,7 @@ public final class LoopbackCluster implements AutoCloseable {
 
     public static final Keyring KEYS = Keyring.parse("keys", "01".repeat(32));
 
-    /**
-     * Settings for fast failure detection. A cluster of 2 or 3 nodes declares a node dead after 1.5 s. A cluster of 4
-     * to 7 nodes takes 2.25 s.
-     */
+    /** Detects a dead node in about two seconds. */
     static final Detection FAST_DETECTION = new Detection(Duration.ofMillis(250), Duration.ofMillis(150), 2, 3);
 
     private static final Gossip GOSSIP =
@@ -142,7 +139,7 @@ public final class LoopbackCluster implements AutoCloseable {
         network.cut(subnetPrefix + second, subnetPrefix + first);
     }
 
-    /** Simulates a VIP by giving a node a second address. Nodes that start later have the VIP in their seed list. */
+    /** Gives a node a simulated VIP, through which later nodes can join the cluster. */
     void addVip(int node) throws IOException {
         vip = Optional.of(new Seed(subnetPrefix + 200, PORT));
         network.addRelay(subnetPrefix + 200, subnetPrefix + node, PORT);

@@ -36,10 +36,7 @@ class MembershipTest {
 
     private static final Keyring OTHER_KEYS = Keyring.parse("keys", "02".repeat(32));
 
-    /**
-     * How long tests wait for a node to detect an unusable seed node. This must be shorter than the join timeout, after
-     * which the node gives up on the seed anyway.
-     */
+    /** A wait that ends before the join timeout, so that a test cannot pass merely because the join timed out. */
     private static final Duration BEFORE_JOIN_TIMEOUT = PeerSearch.JOIN_TIMEOUT.minusSeconds(5);
 
     private static void awaitAndPrintTime(String description, BooleanSupplier condition) {
@@ -99,7 +96,7 @@ class MembershipTest {
 
     @Test
     void a_joining_node_does_not_wait_for_a_seed_that_closes_every_connection() throws IOException {
-        // Node 2 is never started, so the TCP proxy in front of node 2 accepts each connection and then closes it.
+        // Each test node sits behind a TCP proxy. With node 2 down, connections to it are accepted and then closed.
         try (LoopbackCluster cluster = new LoopbackCluster(2)) {
             Membership node = cluster.start(1);
             Await.until(

@@ -45,7 +45,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void a_node_makes_no_reconnection_attempts_while_all_peers_are_cluster_members() {
+    void a_node_does_not_redial_connected_peers() {
         search.remember(address(1));
         assertThat(dialedAddresses(Set.of(address(2), address(3)))).isEmpty();
     }
@@ -63,7 +63,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void a_forgotten_seed_is_no_longer_reported_as_missing_but_is_still_dialed() {
+    void a_node_never_stops_dialing_its_configured_peers() {
         search.remember(address(9));
 
         search.forget(address(3));

@@ -65,7 +65,7 @@ class RosterTest {
     }
 
     @Test
-    void a_cluster_connection_is_closed_if_it_reaches_a_known_member_through_a_vip() {
+    void connecting_through_a_vip_is_allowed_only_until_the_peer_joins() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.checkDialed(vip, LB2, ADDRESS)).isEqualTo(DialResult.WANTED);
         peers.added(LB2, BOOT_ID, ADDRESS, 0);

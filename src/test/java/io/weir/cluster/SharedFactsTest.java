@@ -174,7 +174,7 @@ class SharedFactsTest {
 
     @Test
     void a_passing_local_check_overrides_a_failure_that_a_peer_reported() {
-        // At first, the target passes the health checks on lb-2 and lb-3. Later, lb-1 will report it as failed.
+        // First, two of the three nodes find the target healthy.
         reportHealth(1, Status.HEALTHY, "");
         reportHealth(2, Status.HEALTHY, "");
         // Wait until lb-2 and lb-3 have processed their "healthy" results. A late result would override the failure

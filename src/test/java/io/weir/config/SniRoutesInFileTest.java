@@ -25,7 +25,7 @@ class SniRoutesInFileTest {
     private final ConfigFile file = ConfigFile.read(FILE, "tls.edn");
 
     @Test
-    void targets_of_sni_routes_get_the_same_name_lookups_and_warnings_as_other_targets() {
+    void sni_targets_are_validated_like_other_targets() {
         assertThat(file.hosts()).containsValue("app.example");
         assertThat(file.warnings())
                 .singleElement()
@@ -34,7 +34,7 @@ class SniRoutesInFileTest {
     }
 
     @Test
-    void a_proxy_with_sni_routes_gets_a_note_about_quic_only_if_it_accepts_udp() {
+    void the_quic_note_appears_only_for_udp_listeners() {
         assertThat(file.notes()).anyMatch(note -> note.contains("QUIC"));
         assertThat(ConfigFile.read(FILE.replace(":listen {", ":listen {:protocols [:tcp] "), "tls.edn")
                         .notes())

@@ -60,11 +60,7 @@ class StoredListTest {
         assertThat(allowedPrefixes((TEXT + FORMAT_1).indent(2))).isEqualTo(LIST.all());
     }
 
-    /**
-     * A configuration that is shared across the cluster must not read files outside the node's configuration directory.
-     * This test names an access list in another directory, with "." or ".." in the path. It also embeds the list's
-     * contents in the configuration, to check that an embedded copy does not make the path acceptable.
-     */
+    /** A shared configuration may refer only to files in the node's configuration directory. */
     @ParameterizedTest
     @ValueSource(strings = {"/./", "/other/../"})
     void a_shared_configuration_cannot_read_forbidden_files_through_path_traversal(

@@ -104,12 +104,9 @@ class TargetFileTest {
                         assertThatThrownBy(() -> read(truncated), truncated).isInstanceOf(InvalidFileException.class));
     }
 
-    /**
-     * Weir may read a target file while another program is still writing it. In this test, the previous file used port
-     * 8080. The new file ends in ":80" without a newline, which could be the start of ":8080".
-     */
+    /** In a half-written file, ":80" could be the start of ":8080". */
     @Test
-    void a_last_line_without_a_newline_is_refused_if_its_port_looks_truncated() throws Exception {
+    void a_file_that_looks_truncated_is_refused() throws Exception {
         assertThatThrownBy(() -> read("10.0.0.1:80", 8080)).hasMessageContaining("line 1 has no newline");
         assertThatThrownBy(() -> read("10.0.0.1:80", 80, 8080)).hasMessageContaining("line 1 has no newline");
         assertThat(read("10.0.0.1:80~", 8080)).isEqualTo("10.0.0.1:80=100");
@@ -176,7 +173,7 @@ class TargetFileTest {
     /** In these targets, "srv" and "file" are host names. They do not mean an SRV record or a target file. */
     @ParameterizedTest
     @ValueSource(strings = {"srv:80", "file:8080", "file:any"})
-    void the_words_srv_and_file_are_host_names_if_a_port_follows(String target) {
+    void a_host_may_be_named_srv_or_file(String target) {
         assertThat(TargetSource.parse(target)).isEmpty();
     }
 

@@ -63,7 +63,7 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void detaching_removes_programs_pins_and_qdiscs_and_restores_the_sysctls() throws Exception {
+    void detaching_restores_the_original_state_of_the_host() throws Exception {
         String before = sysctls();
         inNamespace(() -> {
             try (KernelDataplane dataplane = open(settings)) {

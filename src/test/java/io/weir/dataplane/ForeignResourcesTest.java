@@ -67,7 +67,7 @@ class ForeignResourcesTest {
         assertThat(namespaces.run("lb", "tc filter show dev front egress"))
                 .contains("pref 7 ")
                 .doesNotContain("pref 22373 ");
-        // The first detach left the clsact qdisc to the other program. A second detach must not remove it either.
+        // Detach again. The qdisc must stay, because the other program still uses it.
         assertThat(inNamespace(() -> Detach.everythingUnder(pinPath))).isEmpty();
         assertThat(namespaces.run("lb", "tc qdisc show dev front")).contains("clsact");
     }

@@ -77,7 +77,7 @@ class HalfOpenTargetsTest {
      * connection, so it must not delay a drain.
      */
     @Test
-    void a_drain_does_not_wait_for_dsr_flows_that_began_without_a_syn() {
+    void stray_dsr_packets_do_not_delay_a_drain() {
         var dsr = new OldFlow.Translation(FlowAbi.MODE_DSR, FlowAbi.SOURCE_NONE, 0, 0, 0);
         put(
                 halfOpen(40001, Protocol.TCP, FlowState.PICKED_UP, dsr),
@@ -122,8 +122,8 @@ class HalfOpenTargetsTest {
     }
 
     private void assertSlowScansAreThrottled() {
-        // The fake clock returns these times in order. HalfOpenTargets reads the clock once in its constructor,
-        // once in each call of on(), and once after each scan of the flow table.
+        // These are the fake clock's readings. A scan runs from 0 to 2 s. At 21 s it is too early to scan again, but at
+        // 22 s it is allowed.
         Iterator<Long> seconds = List.of(0L, 0L, 2L, 2L, 21L, 22L, 24L).iterator();
         HalfOpenTargets slow = halfOpenTargets(() -> 0, () -> seconds.next() * 1_000_000_000L);
         assertThat(LongStream.generate(() -> slow.count(4, 7)).limit(4)).containsExactly(0L, 0L, 1L, 0L);

@@ -106,8 +106,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
 
     @Test
     void stale_connection_counters_are_eventually_deleted() throws Exception {
-        // Weir does not delete the counters of a removed target at once. It cleans up after every 256 removals, and
-        // before it gives a removed target's index to a new target.
+        // Weir deletes stale counters after every 256 target removals, and when a target index is reused.
         inNamespace(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 writeSampleConfig(dataplane);
@@ -163,7 +162,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void an_address_stays_in_the_target_hosts_map_until_its_last_target_is_removed() throws Exception {
+    void an_address_is_kept_while_any_target_uses_it() throws Exception {
         inNamespace(() -> {
             Endpoint sameHostTarget = Endpoint.of("10.0.2.2", 9090);
             try (KernelDataplane dataplane = open(settings)) {

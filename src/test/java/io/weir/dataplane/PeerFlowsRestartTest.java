@@ -102,7 +102,7 @@ class PeerFlowsRestartTest extends PeerFlowsFixture {
     }
 
     @Test
-    void replicas_keep_their_translation_and_age_when_the_flow_table_is_resized() {
+    void resizing_the_table_preserves_replicated_flows() {
         List<FlowRecord> sent = List.of(
                 flow(0),
                 FlowCopies.withSplice(flow(1), Optional.of(new Flow.Splice(0xfedcba98, 0xc8))),
@@ -124,7 +124,7 @@ class PeerFlowsRestartTest extends PeerFlowsFixture {
     }
 
     @Test
-    void a_node_keeps_a_flow_that_it_takes_over_from_a_peer_during_a_table_resize() {
+    void a_flow_can_fail_over_while_the_table_is_resized() {
         try (KernelDataplane before = open(100)) {
             KernelReplicaTable oldReplicas = before.replicas(() -> PROXIES);
             oldReplicas.put(PEER, List.of(flow(1), flow(2)));
@@ -144,10 +144,7 @@ class PeerFlowsRestartTest extends PeerFlowsFixture {
         }
     }
 
-    /**
-     * Also tests a restart with clustering disabled. The node then knows no peers, so it must drop all replicated
-     * flows.
-     */
+    /** Also checks that a restart without clustering drops all replicated flows. */
     @Test
     void replicated_flows_of_an_unknown_peer_are_dropped_at_startup() {
         try (KernelDataplane before = open(100);

@@ -107,7 +107,7 @@ class PeerFlowsTest extends PeerFlowsFixture {
     }
 
     @Test
-    void a_node_stores_replicated_full_nat_flows_even_if_it_has_no_full_nat_listener() {
+    void full_nat_replicas_need_no_full_nat_listener() {
         Flow.Peer vip = flow(1).vip();
         Optional<TranslatedSource> source =
                 Optional.of(new TranslatedSource(new Flow.Peer(vip.address(), 20_000), false));
@@ -122,7 +122,7 @@ class PeerFlowsTest extends PeerFlowsFixture {
     }
 
     @Test
-    void target_with_only_replicated_flows_counts_as_in_use() {
+    void a_replicated_flow_keeps_its_target_in_use() {
         try (KernelDataplane dataplane = open(100)) {
             KernelReplicaTable replicas = dataplane.replicas(() -> PROXIES);
             assertThat(dataplane.flowsOn(1)).isZero();

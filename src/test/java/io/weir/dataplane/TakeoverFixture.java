@@ -96,16 +96,14 @@ abstract class TakeoverFixture {
     }
 
     /**
-     * Runs a BPF map migration, and simulates a crash partway through. Each call crashes one step later than the
-     * previous call.
+     * Call this in a loop to simulate a crash at every step of a BPF map migration.
      *
-     * @param crashSteps the steps at which previous calls crashed. This call adds its own step
-     * @return false if the migration finished without a crash
+     * @param crashSteps collects the steps tested so far
+     * @return whether the migration crashed
      */
     boolean crashAtNextStep(List<Step> crashSteps, Settings settings) throws Exception {
         int crashIndex = crashSteps.size();
-        // If the crash comes before Step.REPLACED, the new programs are never attached and forward nothing. Use stubs
-        // in that case, because they load faster.
+        // The real BPF programs are slow to load, so use them only if the migration gets far enough to run them.
         ObjectFiles files = crashIndex < Step.REPLACED.ordinal() ? StubPrograms.files() : ObjectFiles.bundled();
         List<Step> steps = new ArrayList<>();
         try {

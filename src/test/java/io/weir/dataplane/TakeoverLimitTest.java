@@ -74,7 +74,7 @@ class TakeoverLimitTest extends TakeoverFixture {
 
     @Test
     @Order(4)
-    void flows_deleted_by_an_operator_do_not_prevent_lowering_the_connection_limit() throws Exception {
+    void the_connection_limit_can_be_lowered_after_deleting_flows() throws Exception {
         detach();
         try (KernelDataplane dataplane =
                 lab.inNamespace("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))) {

@@ -52,7 +52,7 @@ class TakeoverTest extends TakeoverFixture {
     @ParameterizedTest(name = "another {0}, {1}")
     @CsvSource({"SIZE, TC", "SIZE, NATIVE", "ABI, TC"})
     @Tag("slow")
-    void no_flow_is_lost_if_a_resize_or_an_upgrade_crashes_after_any_step(Change change, XdpMode mode)
+    void flows_survive_a_crash_during_a_resize_or_upgrade(Change change, XdpMode mode)
             throws Exception {
         crashAfterEachStep(change, mode);
     }
@@ -112,10 +112,7 @@ class TakeoverTest extends TakeoverFixture {
         }
     }
 
-    /**
-     * {@code Change.ABI} must be the first case to run. This test counts flow events, and the previous test leaves
-     * unread events behind. Migrating to another ABI discards those events, so they are not counted.
-     */
+    /** The ABI case must run first, because it discards the events left by the previous test. */
     @ParameterizedTest(name = "another {0}")
     @EnumSource(Change.class)
     @Order(2)
@@ -154,13 +151,7 @@ class TakeoverTest extends TakeoverFixture {
         }
     }
 
-    /**
-     * Called after each step of a BPF map migration. Closes an old and a newly opened connection, and waits for their
-     * flows to time out.
-     *
-     * <p>It acts at only two steps: COPIED, which comes before the switch to the new maps, and EXPIRY, which comes
-     * after it.
-     */
+    /** At the steps COPIED and EXPIRY, closes two connections and waits for their flows to time out. */
     private void closeFlowsAfter(Step step, Path oldMaps) {
         if (step != Step.COPIED && step != Step.EXPIRY) {
             return;

@@ -93,7 +93,7 @@ class TcFiltersTest {
     }
 
     @Test
-    void a_shared_tc_filter_block_does_not_prevent_restarting_or_detaching_with_tcx() throws Exception {
+    void tcx_works_on_an_interface_with_shared_tc_blocks() throws Exception {
         namespaces.run("lb", "tc qdisc add dev front ingress_block 1 egress_block 2 clsact");
         inNamespace(() -> {
             assumeTrue(TcHook.Kind.ofKernel() == TcHook.Kind.LINK, "the kernel lacks TCX");

@@ -27,8 +27,8 @@ class TrafficRestartTest {
     }
 
     /**
-     * The data path ignores a packet unless its destination passes the VIP filter. A restart must therefore add the
-     * VIPs of all open connections to that filter, including VIPs that no longer have a listener.
+     * The listener is gone, but a connection still uses its VIP. The restarted node must keep accepting packets for
+     * that VIP.
      */
     @Test
     void a_connection_survives_a_restart_even_if_its_listener_was_removed() throws Exception {
@@ -37,9 +37,7 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Connection connection = lab.new Connection(server, TrafficLab.VIP)) {
             try (first) {
-                // Make the restarted node rebuild its Bloom filter of VIPs, as it must after an upgrade from Weir's
-                // first release. A node rebuilds the filter if it is all zeros. To zero the filter, briefly add a
-                // wildcard listener.
+                // Add and remove a wildcard listener. This forces the next start to rebuild the VIP filter.
                 first.apply(new Write.PutService(wildcardKey, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(wildcardKey));
                 first.apply(new Write.RemoveService(

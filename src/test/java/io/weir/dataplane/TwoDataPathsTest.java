@@ -85,7 +85,7 @@ class TwoDataPathsTest {
 
     @ParameterizedTest
     @EnumSource(TcHook.Kind.class)
-    void the_attach_error_names_the_other_weir_instance_that_already_uses_the_interface(TcHook.Kind kind)
+    void two_weir_instances_cannot_share_an_interface(TcHook.Kind kind)
             throws Exception {
         attach(0, "front0", kind);
         inNamespace("lb", () -> {
@@ -135,10 +135,7 @@ class TwoDataPathsTest {
         assertThat(isAttached(0, TcHook.Kind.LINK)).isTrue();
     }
 
-    /**
-     * The data path is attached to "front0" in the namespace "lb". The namespace "other" also has a "front0". Asserts
-     * that a query from "other" does not confuse the two interfaces, and directs the user to "lb".
-     */
+    /** Asserts that a user in the wrong network namespace is told which one to enter. */
     private void assertOtherNamespaceGetsHint() throws Exception {
         assertThat(inNamespace("lb", () -> otherNamespaceHint(0))).isEmpty();
         assertThat(inNamespace("lb", () -> hooks(0))).containsExactly("front0");

@@ -118,10 +118,7 @@ class SchedulerTest {
         assertThat(ended).isTrue();
     }
 
-    /**
-     * A task must run in the network namespace of the thread that submitted it. A thread inherits its namespace from
-     * its creator, so the test checks who created the task's thread. An InheritableThreadLocal reveals that.
-     */
+    /** Tasks must inherit the caller's network namespace. Here, a thread-local stands in for the namespace. */
     @Test
     void a_task_runs_on_a_platform_thread_that_inherits_the_context_of_the_caller() {
         InheritableThreadLocal<String> parent = new InheritableThreadLocal<>();

@@ -175,15 +175,7 @@ final class CheckedConnection {
         longestStallNanos = 0;
     }
 
-    /**
-     * Whether this connection is open but stalled.
-     *
-     * <ul>
-     * <li>A {@link Kind#PUSH} connection is stalled if it has received nothing for longer than {@link #STALL_TIMEOUT_NANOS}.
-     * <li>Any other connection is stalled if it has received nothing after the time {@code since}, or if a
-     *     response takes longer than {@link #STALL_TIMEOUT_NANOS}.
-     * </ul>
-     */
+    /** Whether this connection is open but has stopped receiving data. */
     boolean isStalled(long since, long now) {
         if (closed) {
             return false;

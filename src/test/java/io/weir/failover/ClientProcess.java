@@ -125,13 +125,8 @@ public final class ClientProcess {
     }
 
     /**
-     * Opens the connections that are due.
-     *
-     * <p>The current timer tick may have closed thousands of sockets, but Java frees their file descriptors only at the
-     * next {@code select()}. Opening their replacements now could exhaust the descriptors. So short-lived connections
-     * are opened one tick after they are due.
-     *
-     * @param lastTick the time of the previous tick
+     * Opens the connections that are due. Short-lived ones wait one extra tick, so that Java can first free the
+     * descriptors of closed sockets.
      */
     private void openDue(long lastTick, long now) {
         for (int i = 0; i < HANDSHAKE_BATCH && !vacantSlots.isEmpty(); i++) {
@@ -148,8 +143,7 @@ public final class ClientProcess {
             CheckedConnection connection = connect(Kind.YOUNG, now);
             shortLived.add(connection);
             measurement.recordAttempt(connection);
-            // A connection that opens late still closes at its originally planned time. Otherwise late connections
-            // would overlap with newer ones, and the number of open connections could exceed its limit.
+            // Close on schedule even if the connection opened late, so that connections do not pile up.
             context.wheel().schedule(nextOpenNanos + lifetimeNanos(), _ -> retire(connection));
         }
     }
@@ -170,10 +164,7 @@ public final class ClientProcess {
         return Math.min(MAX_LIFETIME_NANOS, MAX_SHORT_LIVED * TimeUnit.SECONDS.toNanos(1) / perSecond);
     }
 
-    /**
-     * Closes a short-lived connection that has reached its lifetime. The connection stays open if the test is measuring
-     * whether it survives the failover.
-     */
+    /** Closes a short-lived connection, unless the current measurement needs it. */
     private void retire(CheckedConnection connection) {
         if (!measurement.tracksShortLived(connection)) {
             connection.close();

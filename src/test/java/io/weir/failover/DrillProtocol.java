@@ -16,10 +16,7 @@ final class DrillProtocol {
     /** The server name in the first message of a connection. */
     static final String SERVER_NAME = "drill.test";
 
-    /**
-     * The length of a connection's first message, which is a TLS ClientHello. The message's "random" field carries test
-     * data: the connection's number, and whether the server should push messages.
-     */
+    /** The length of the TLS ClientHello that starts each connection. */
     static final int HELLO_BYTES = 61 + SERVER_NAME.length();
 
     private static final int RANDOM_OFFSET = 11;

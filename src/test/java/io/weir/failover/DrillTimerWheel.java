@@ -21,7 +21,7 @@ final class DrillTimerWheel {
         }
     }
 
-    /** Schedules {@code task} to run at {@code time}, at most 40 s from now. The work receives the current time. */
+    /** Schedules a task for the given time, at most 40 s from now. */
     void schedule(long time, LongConsumer task) {
         long due = Math.clamp(time / TICK_NANOS, tick + 1, tick + SLOTS - 1);
         slots.get((int) (due % SLOTS)).add(task);

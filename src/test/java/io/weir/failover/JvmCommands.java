@@ -12,10 +12,7 @@ import java.util.List;
  */
 final class JvmCommands {
 
-    /**
-     * A shell script that raises the scheduling priority of its autogroup, and then runs a command. {@code nice} alone
-     * is not enough, because it has no effect between autogroups. See sched(7).
-     */
+    /** Runs a command at high priority. With autogroup scheduling, {@code nice} alone is not enough; see sched(7). */
     private static final String RAISE_AUTOGROUP_PRIORITY =
             "if [ -e /proc/self/autogroup ]; then echo -10 >/proc/self/autogroup; fi; exec \"$@\"";
 

@@ -11,10 +11,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Runs keepalived on one host, using an example configuration with adjusted paths.
- *
- * <p>Examples exist only for lb-1 and lb-2. The host lb-3 uses a copy of lb-2's example, with its own name and a much
- * lower VRRP priority. The lower priority keeps lb-2 and lb-3 from becoming master at once.
+ * Runs keepalived on one host, with one of Weir's example configurations. The host lb-3 gets a much lower priority, so
+ * that it does not become master together with lb-2.
  */
 public final class Keepalived implements AutoCloseable {
 

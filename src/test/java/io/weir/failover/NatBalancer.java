@@ -13,11 +13,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * The load balancer that Weir is compared with. nftables chooses a backend by a hash and translates the addresses.
- * conntrackd, in its reliable FTFW mode, replicates the connections to the backup host. When keepalived moves the VIPs
- * to the backup host, conntrackd inserts the replicated connections into that host's kernel.
- */
+/** A load balancer built from nftables and conntrackd, for comparison with Weir. */
 public final class NatBalancer implements Balancer {
 
     private static final String RULES = """

@@ -5,13 +5,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Describes what happened to the test client's connections during a measurement. Each measurement covers one event,
- * such as the failure of a node.
+ * What happened to the client's connections during a failover.
  *
- * @param held the results of the connections that were open before the event, by group
- * @param fresh the results of the connections that were opened during the measurement
- * @param failures the number of broken connections for each cause
- * @param pauseMillis the longest time for which the client process itself was stalled
+ * @param held the connections that were already open
+ * @param fresh the newly opened connections
+ * @param failures the number of broken connections, by cause
+ * @param pauseMillis the longest pause of the client process itself
  */
 public record Outcome(
         Map<Group, GroupResult> held, NewConnections fresh, Map<String, Long> failures, double pauseMillis) {
@@ -23,10 +22,7 @@ public record Outcome(
         PUSH,
         /** Connections that were 0.1 s to 1 s old when the measurement started. */
         YOUNG,
-        /**
-         * Connections that are newer than the {@link #YOUNG} ones, but were established before the test injected its
-         * fault.
-         */
+        /** The last connections to open before the simulated failure. */
         YOUNGEST
     }
 
@@ -81,13 +77,11 @@ public record Outcome(
     }
 
     /**
-     * The results of the connections that were opened during a measurement.
+     * Statistics on the connections opened during a measurement.
      *
-     * @param attempts the number of connection attempts
-     * @param failed how many attempts did not establish a connection
-     * @param broken how many established connections were reset, were closed early, or received wrong bytes
-     * @param refusedMillis for how long new connections got no answer to their first SYN
-     * @param slowestMillis the time taken by the slowest successful connection
+     * @param failed how many could not connect
+     * @param broken how many connected but broke later
+     * @param refusedMillis how long SYNs went unanswered
      */
     public record NewConnections(long attempts, long failed, long broken, double refusedMillis, double slowestMillis) {}
 

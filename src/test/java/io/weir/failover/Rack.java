@@ -10,9 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The network of the failover test: load balancer hosts between a client and a backend. Each host has eth0 on the
- * client network and eth1 on the backend network, with the addresses of the example configuration for an HA pair. The
- * bridges of both networks are in one namespace, so that all links of a host can be cut at once.
+ * The network for failover tests: a client, several load balancers and a backend. On each load balancer, eth0 faces the
+ * client and eth1 faces the backend.
  */
 public final class Rack implements AutoCloseable {
 
@@ -137,13 +136,7 @@ public final class Rack implements AutoCloseable {
                         + "/24 dev eth1; ip addr add 2001:db8:1::" + place.lastOctet + "/64 dev eth1 nodad");
     }
 
-    /**
-     * Connects a host to the switch with a veth pair. Two settings make the veth behave like a real NIC.
-     *
-     * <p>Flooding is turned off on the switch port, because a veth does not filter out frames for other hosts.
-     *
-     * <p>Both ends get a transmit queue to absorb bursts of retransmissions, because a veth buffers only 256 frames.
-     */
+    /** Connects a host to the switch with a veth pair, tuned to behave like a real NIC. */
     private void connectToSwitch(String role, String device, String bridge, String port, int group) {
         namespaces.connect(role, device, SWITCH, port);
         in(
@@ -187,18 +180,15 @@ public final class Rack implements AutoCloseable {
     }
 
     /**
-     * Adds a router between the client and the VIPs. The router has the address 192.0.2.1, and is also the backends'
-     * default gateway.
-     *
-     * <p>Also moves the second backend (10.0.0.2 and 2001:db8:1::2) off the host that it shared with the first. With
-     * separate hosts, a packet that is sent to the wrong backend breaks its connection, so tests notice the mistake.
+     * Adds a router between the client and the VIPs. Also gives each backend its own host, so that tests notice
+     * misrouted packets.
      */
     void addRouter() {
         createHost(ROUTER, 1);
         connectToSwitch(ROUTER, "eth0", "front", "router-0", 0);
         connectToSwitch(ROUTER, "eth1", "back", "router-1", 0);
-        // ECMP must keep each connection on one node, so hash the packet's 5-tuple (policy 3). The usual policy 1 does
-        // not work on a veth. There it reuses the sending socket's hash, which Linux changes at each TCP timeout.
+        // Make ECMP hash the 5-tuple (policy 3). On a veth, the usual policy 1 can move a connection to another node
+        // after a TCP timeout.
         in(
                 ROUTER,
                 "sysctl -qw net.ipv4.fib_multipath_hash_policy=3 net.ipv4.fib_multipath_hash_fields=0x37"

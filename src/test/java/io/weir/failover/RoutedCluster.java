@@ -46,7 +46,7 @@ public final class RoutedCluster implements AutoCloseable {
     private final Map<Place, BackgroundProcess> birds = new ConcurrentHashMap<>();
     private Layout layout = Layout.DIRECT_RETURN;
 
-    /** The forwarding mode of the nodes and, for full NAT, their choice of source addresses. */
+    /** How the nodes forward traffic to the backends. */
     public enum Layout {
         DIRECT_RETURN,
         /** Full NAT. Each node uses its own address in the backends' network as the source address. */

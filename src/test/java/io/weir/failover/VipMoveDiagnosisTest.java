@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the parsers with which the soak test finds out why a VIP moved. */
+/** Tests the code that diagnoses why a VIP moved. */
 class VipMoveDiagnosisTest {
 
     private static final Instant START = Instant.ofEpochSecond(1_795_692_425L);
@@ -55,7 +55,7 @@ class VipMoveDiagnosisTest {
     }
 
     @Test
-    void advert_gaps_are_measured_per_sender_and_interface() {
+    void the_time_between_vrrp_packets_is_read_from_tcpdump_output() {
         AdvertGaps gaps = new AdvertGaps();
 
         assertThat(gaps.parse("tcpdump: data link type LINUX_SLL2")).isEmpty();

@@ -212,12 +212,7 @@ public final class WeirBalancer implements Balancer {
         }
     }
 
-    /**
-     * Removes the BPF pins and the files in /run, as a power loss would.
-     *
-     * <p>If the pins stayed, Weir would refuse to restart, because its programs would still be attached in the host's
-     * old network namespace. A deleted namespace lives on for minutes, until all its sockets have closed.
-     */
+    /** Removes the BPF pins and the files in /run, as a power loss would. Otherwise Weir would refuse to restart. */
     @Override
     public void eraseKernelState() {
         Leftovers.remove(String.valueOf(pins.getFileName()));

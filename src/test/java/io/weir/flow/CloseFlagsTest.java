@@ -21,7 +21,7 @@ class CloseFlagsTest {
     private final LockstepCluster.Node peer = nodes.add("lb-2");
 
     @Test
-    void close_flags_are_replicated_to_existing_peers_and_to_joining_nodes() {
+    void fin_and_rst_flags_are_replicated_to_all_peers() {
         nodes.openAndReplicate(owner, 2);
         for (CloseFlags flags : List.of(new CloseFlags(CloseFlags.RESET), CloseFlags.NONE, BOTH_FINS)) {
             owner.setCloseFlags(1, flags);
@@ -84,13 +84,9 @@ class CloseFlagsTest {
         assertThat(peer.tables.replicas).isEmpty();
     }
 
-    /**
-     * While a peer's process restarts, its BPF programs keep forwarding packets, but nothing reports the FINs among
-     * them. The node that owns a connection can therefore miss its close. So after the restart, that node sends TCP
-     * probes to find out which connections are still open.
-     */
+    /** The probes detect connections that closed while the peer's daemon was down. */
     @Test
-    void a_node_probes_its_tcp_connections_after_a_peer_has_restarted_and_resynced() {
+    void a_node_checks_for_dead_connections_after_a_peer_restarts() {
         nodes.openAndReplicate(owner, 1);
         nodes.run(LockstepCluster.DIGEST_INTERVAL.multipliedBy(2));
         assertThat(owner.tables.probeRequests).isEqualTo(1);

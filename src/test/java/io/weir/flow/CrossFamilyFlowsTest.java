@@ -56,7 +56,7 @@ class CrossFamilyFlowsTest {
     private final LockstepCluster nodes = new LockstepCluster();
 
     @Test
-    void a_replicated_nat_source_is_encoded_in_the_address_family_of_the_target() {
+    void the_nat_address_has_the_same_ip_version_as_the_target() {
         assertFrame(TO_V4, "07" + HEADER + V6_LISTENER + V4_TARGET + "0001" + "04" + V6_CLIENT + V4_SOURCE);
         assertFrame(TO_V6, "07" + HEADER + V4_LISTENER + V6_TARGET + "0001" + "04" + V4_CLIENT + V6_SOURCE);
     }
@@ -72,7 +72,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void a_flow_keeps_its_older_replication_format_unless_it_is_translated_between_ipv4_and_ipv6() {
+    void a_frame_uses_the_oldest_version_that_fits_its_flows() {
         FlowRecord tunnelled = FlowCopies.withDirectReturn(
                 Flows.withTarget(Flows.numbered(1), "[2001:db8:1::1]:8080"), Optional.of(DirectReturn.tunnel(6081)));
 
@@ -127,7 +127,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void the_end_of_a_cross_family_flow_is_not_sent_to_a_peer_running_an_older_version() {
+    void older_peers_receive_no_updates_about_cross_family_flows() {
         LockstepCluster.Node owner = nodes.add("lb-1");
         nodes.withoutCrossFamily.add(new NodeId("lb-2"));
         nodes.add("lb-2"); // this older node fails the test if it receives an unsupported frame
@@ -144,7 +144,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void a_cross_family_flow_is_not_replicated_if_its_nat_source_is_the_hosts_own_address() {
+    void replication_skips_flows_whose_nat_address_cannot_fail_over() {
         LockstepCluster.Node owner = nodes.add("lb-1");
         LockstepCluster.Node peer = nodes.add("lb-2");
         open(owner, translated(TO_V4, "10.1.0.254", true));

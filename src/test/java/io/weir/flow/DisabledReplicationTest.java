@@ -19,7 +19,7 @@ class DisabledReplicationTest {
     }
 
     @Test
-    void a_node_without_replication_answers_every_frame_except_a_silence_frame() {
+    void a_node_tells_its_peers_that_replication_is_off() {
         byte[] silence = FlowFrameWriter.write(FlowFrame.Silence.FRAME);
         Link link = new Link(new NodeId("peer"), FlowKind.PLAIN, true, new ArrayList<>());
         DisabledReplication replication = new DisabledReplication();

@@ -44,7 +44,7 @@ class FlowExchangeTest {
      * that has just joined. That node can handle the reply only if it already knows the flow.
      */
     @Test
-    void idle_connections_are_not_probed_until_a_new_peer_has_received_all_flows() {
+    void keepalives_wait_until_a_new_peer_is_in_sync() {
         nodes.run(Duration.ofSeconds(1));
         nodes.openAndReplicate(node1, 100);
         long before = node1.tables.probeRequests;
@@ -271,7 +271,7 @@ class FlowExchangeTest {
         node1.open(1);
         nodes.run(Duration.ofMinutes(10));
 
-        // The retries come after 10, 20, 40 and 80 seconds, and then every 160 seconds.
+        // Expect six retries, at intervals of 10, 20, 40, 80, 160 and 160 seconds.
         assertThat(nodes.status(node2).peers().get(node1.id).repairs()).isEqualTo(6);
         assertThat(node2.exchange.isInSync()).isTrue();
     }
@@ -280,7 +280,7 @@ class FlowExchangeTest {
     void replication_recovers_from_a_link_that_broke_in_one_direction() {
         nodes.run(Duration.ofSeconds(1));
         node2.exchange.onLinkDown(
-                node1.id); // breaks the link that carries the acknowledgements from node two to node one
+                node1.id); // node2 can no longer send to node1
         node1.open(1);
         nodes.run(Duration.ofMillis(10));
         assertThat(nodes.status(node1).unprotected()).isEqualTo(1);

@@ -196,11 +196,7 @@ class FlowFingerprintSetTest {
         assertThat(IntStream.of(flows.counts())).allMatch(count -> count > 244 - 100 && count < 244 + 100);
     }
 
-    /**
-     * The digest of a set of flows is the XOR of their hashes, which are keyed with a secret. Anyone who knows the
-     * secret can use Gaussian elimination to find two sets with the same digest. With a different secret, the same two
-     * sets must have different digests.
-     */
+    /** Two sets of flows that collide under one secret must not collide under another. */
     @Test
     void changing_the_secret_resolves_a_digest_collision() {
         List<FlowRecord> colliding = collidingFlows();

@@ -129,7 +129,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_flow_that_expires_on_its_old_owner_is_replicated_back_from_its_new_owner() {
+    void a_flow_stays_replicated_after_it_moves_to_another_node() {
         // The flow times out on node one, while node two is still forwarding its packets.
         node1.open(1);
         nodes.run(Duration.ofSeconds(1));
@@ -173,8 +173,8 @@ class FlowOwnersTest {
     @Test
     void a_surviving_node_eventually_takes_over_the_unclaimed_flows_of_a_dead_node() {
         nodes.openAndReplicate(node1, 100);
-        // The survivors split a dead node's flows among them. Here they are node two and "lb-3", a fake node that never
-        // claims its half. So node two must take its own half at once, and the other half later.
+        // node2 and lb-3 should each take half of node1's flows. But lb-3 does not exist, so node2 eventually takes
+        // them all.
         nodes.kill(node1, Set.of(node2.id, new NodeId("lb-3")));
         nodes.run(Duration.ofSeconds(1));
         assertThat(node2.tables.own).hasSizeBetween(20, 80);
@@ -230,7 +230,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void peers_wait_30_seconds_before_dividing_the_flows_of_a_departed_node() {
+    void the_flows_of_a_departed_node_are_redistributed_after_30_seconds() {
         LockstepCluster.Node node3 = nodes.add("lb-3");
         nodes.openAndReplicate(node1, 1_000);
         nodes.leave(node1);
@@ -245,7 +245,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_restarted_process_takes_over_the_flows_of_a_peer_that_rebooted_meanwhile() {
+    void a_restarted_node_adopts_the_flows_that_its_peer_lost() {
         // Node one reboots, which empties its tables. Node two only restarts its process, so it keeps its replicas and
         // takes the flows over.
         nodes.openAndReplicate(node1, 100);

@@ -32,7 +32,7 @@ class FlowSimulationTest {
     }
 
     @Test
-    void replication_converges_if_some_nodes_cannot_replicate_sni_routed_flows() {
+    void replication_converges_in_a_cluster_with_mixed_versions() {
         Seed.runCases(CASES / 2, FlowSimulationTest::mixedVersionFaults);
     }
 
@@ -47,7 +47,7 @@ class FlowSimulationTest {
     }
 
     @Test
-    void each_orphaned_flow_gets_exactly_one_new_owner_despite_node_restarts() {
+    void every_flow_has_exactly_one_owner_after_a_node_leaves() {
         Seed.runCases(CASES, FlowSimulationTest::departure);
     }
 

@@ -83,8 +83,7 @@ class IncomingStreamTest {
         stream.compareNow();
         assertThat(stream.isInSync()).isTrue();
         assertThat(replies).isEmpty();
-        // The peer restarts with replication enabled, and sends flow changes. This node has missed the start of that
-        // stream, so it must ask for a new stream (an Again frame).
+        // The peer starts to replicate. We missed the start of its stream, so we must ask it to start over.
         receive(new FlowFrame.Changes(nextHeader(), List.of()));
         assertThat(stream.isInSync()).isTrue();
         assertThat(replies).singleElement().isInstanceOf(FlowFrame.RestartRequest.class);
@@ -105,7 +104,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void the_initial_sync_writes_flows_in_batches_without_scanning_the_table() {
+    void the_initial_sync_stores_flows_in_batches() {
         begin();
         open(1_000);
         receive(new FlowFrame.End(nextHeader(), stream.flows().digest()));

@@ -295,7 +295,7 @@ final class ModelTables implements OwnFlows, Replicas {
         return idle.compareTo(flow.idle()) < 0 || idle.compareTo(Duration.ofSeconds(2)) < 0;
     }
 
-    /** Whether the table already has a newer flow with the same 5-tuple, from a peer other than {@code owner}. */
+    /** Whether another peer has already sent a newer flow with the same 5-tuple. */
     private boolean isOutdated(NodeId owner, FlowRecord flow) {
         ReplicaFlow replica = replicas.get(Key.of(flow));
         return replica != null

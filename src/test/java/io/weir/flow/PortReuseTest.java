@@ -57,7 +57,7 @@ class PortReuseTest {
     }
 
     @Test
-    void if_two_flows_share_a_5_tuple_the_older_replica_is_restored_when_the_newer_flow_closes() {
+    void closing_a_duplicate_flow_restores_the_original() {
         LockstepCluster.Node node2 = openTwiceWithSameTuple();
         node2.close(1);
         nodes.start(node2, true);

@@ -54,7 +54,7 @@ final class Site {
         final Key key;
         final FlowRoute route;
         final long openedAt;
-        /** The hosts that had a copy of this connection {@code lagMs} after it was opened. */
+        /** The hosts that got a replica of this connection within {@code lagMs}. */
         final Set<KernelState> replicas = new HashSet<>();
 
         long lastPacketAt;
@@ -135,7 +135,7 @@ final class Site {
         return connections;
     }
 
-    /** Chooses how this node will fail: the whole host dies if {@code host} is true, otherwise only the process. */
+    /** Sets whether a failure of this node kills the whole host or only the process. */
     void setFailureMode(NodeId id, boolean wholeHost) {
         if (wholeHost) {
             failWholeHost.add(id);
@@ -244,10 +244,7 @@ final class Site {
         });
     }
 
-    /**
-     * Picks a target for a new connection. Some TCP connections, chosen at random, simulate SNI routing: they get a
-     * fixed target and a random TCP sequence offset.
-     */
+    /** Picks a target for a new connection. Simulates SNI routing for some TCP connections. */
     private FlowRoute pickRoute(NodeId node, Key key) {
         if (key.protocol() == Protocol.TCP
                 && !olderNodes.contains(node)

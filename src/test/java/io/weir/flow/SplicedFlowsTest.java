@@ -8,10 +8,7 @@ import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the replication of spliced flows, which are SNI-routed connections whose TCP sequence numbers are shifted by an
- * offset. The cluster has two current nodes and one older node that does not support such flows.
- */
+/** Tests the replication of SNI-routed ("spliced") flows. One of the three nodes is too old to support them. */
 class SplicedFlowsTest {
 
     private static final Duration SETTLE_TIME = Duration.ofMillis(300);
@@ -44,7 +41,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void sni_routed_flows_count_as_unreplicated_if_no_peer_supports_them() {
+    void the_status_counts_sni_flows_that_cannot_be_replicated() {
         node1.open(1);
         node1.openSpliced(2, 7);
         nodes.run(SETTLE_TIME);
@@ -65,7 +62,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void peers_stay_in_sync_when_an_sni_flow_reuses_the_5_tuple_of_a_plain_flow_or_vice_versa() {
+    void older_peers_stay_in_sync_when_a_flow_changes_type() {
         node1.open(1);
         nodes.run(SETTLE_TIME);
         node1.tables.own.clear();
@@ -77,7 +74,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void a_node_without_sni_support_stays_in_sync_when_an_sni_flow_replaces_a_plain_flow() {
+    void a_new_sni_flow_overrides_a_stale_flow_on_an_older_node() {
         olderNode.open(1);
         nodes.run(SETTLE_TIME);
         node1.openSpliced(1, 7);
@@ -88,16 +85,13 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void the_periodic_checksum_comparison_repairs_a_wrong_sequence_offset_in_a_replica() {
+    void a_replica_with_a_wrong_sequence_offset_is_repaired() {
         node1.openSpliced(1, 7);
         nodes.run(SETTLE_TIME);
         node1.tables.onEvent((_, _) -> {});
         node1.openSpliced(1, 8);
-        // The flow on lb-1 now has offset 8. Its replicas still have 7, because the test dropped the change
-        // event.
-        //
-        // A node rescans its flows when any peer reconnects, so reconnect the older node to make lb-1 notice the
-        // change. Node lb-2 stays connected, so only the checksum comparison can repair its replica.
+        // node2 missed the change above. Make node1 rescan its flows by reconnecting a different peer. The checksums
+        // should then reveal node2's stale copy.
         nodes.relink(node1, olderNode);
         nodes.run(LockstepCluster.DIGEST_INTERVAL.multipliedBy(2));
         assertHasSplicedFlow(node2, 1, 8);

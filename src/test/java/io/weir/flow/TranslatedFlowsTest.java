@@ -80,7 +80,7 @@ class TranslatedFlowsTest {
     }
 
     @Test
-    void full_nat_flows_count_as_unreplicated_if_no_peer_could_take_them_over() {
+    void the_status_counts_flows_that_cannot_fail_over() {
         open(1, Flows.numbered(1), 2001, false);
         open(2, Flows.numbered(2), 2002, true);
         nodes.run(SETTLE_TIME);
@@ -98,7 +98,7 @@ class TranslatedFlowsTest {
         node1.tables.onEvent((_, _) -> {});
         FlowRoute changedRoute = open(1, Flows.numbered(1), 2002, false);
         nodes.relink(
-                node1, noSpliceNode); // reconnecting to any peer makes lb-1 rescan its flows and update its checksums
+                node1, noSpliceNode); // makes node1 recompute its checksums
         nodes.run(LockstepCluster.DIGEST_INTERVAL.multipliedBy(2));
 
         assertThat(node2.tables.route(LockstepCluster.key(1))).contains(changedRoute);

@@ -40,7 +40,7 @@ class UnknownTargetTest {
     }
 
     @Test
-    void failover_is_unblocked_when_clients_reconnect_to_targets_that_the_backup_knows() {
+    void the_backup_can_take_over_once_clients_use_known_targets() {
         master.open(2);
         master.open(3);
         assertThat(canTakeOver()).isTrue();

@@ -63,10 +63,7 @@ class VipMovesTest {
         assertThat(master.tables.probeRequests).isEqualTo(probesBefore + 1);
     }
 
-    /**
-     * After a failover, the network can keep sending traffic to the old master for several seconds, until the {@code
-     * :address-hook} program has rerouted the VIP.
-     */
+    /** A cloud provider may need several seconds to route the VIP to the new master. */
     @Test
     void the_new_master_takes_over_idle_connections_even_if_rerouting_the_vip_is_delayed() {
         setAddresses(master);

@@ -115,8 +115,7 @@ abstract class AccessLogCases {
         JsonNode datagrams = awaitLogLine(udpProxy);
         assertThat(datagrams.path("protocol").asText()).isEqualTo("udp");
         assertThat(datagrams.path("ended").asText()).isEqualTo("timeout");
-        // The exact packet counts are unpredictable, because the client may resend datagrams. Also, Weir starts
-        // counting a UDP flow only when the client sends again after the first reply.
+        // The packet counts vary from run to run, so only check that the byte counts agree with them.
         int requests = datagrams.path("packets-to-target").asInt();
         int replies = datagrams.path("packets-to-client").asInt();
         assertThat(requests).isPositive();

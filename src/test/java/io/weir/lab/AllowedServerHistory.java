@@ -37,8 +37,7 @@ final class AllowedServerHistory {
      */
     synchronized int allowedSince(int port, int changeIndex) {
         List<Integer> masks = history.get(port);
-        // Start one configuration earlier. The test records each change before Weir has applied it, so at that moment
-        // Weir may still have been running the previous configuration.
+        // Include the previous configuration, because Weir may still have been using it.
         return masks.subList(Math.max(0, changeIndex - 1), masks.size()).stream()
                 .reduce(0, (a, b) -> a | b);
     }

@@ -44,8 +44,7 @@ public final class Await {
                 throw new AssertionError(
                         "timed out after " + timeout.toSeconds() + " s waiting until " + description.get());
             }
-            // Poll less often as time passes. Many conditions start a process for each poll. That takes CPU time away
-            // from the work that the test is waiting for.
+            // Polls can be expensive, so poll less often the longer we wait.
             LockSupport.parkNanos(Math.clamp(elapsedNanos / 8, MIN_POLL_NANOS, MAX_POLL_NANOS));
         }
     }

@@ -160,10 +160,7 @@ class BadStartTest {
         return site.lab().write("config.edn", ConfigText.of(desired));
     }
 
-    /**
-     * Asserts that Weir exited with this status and one error line, without a stack trace. The line must contain all
-     * {@code names}.
-     */
+    /** Asserts that Weir exited with this status and printed one error line containing all the fragments. */
     static void assertRefused(Program.Exit result, int status, String... fragments) {
         List<String> errorLines = result.errors().stream()
                 .filter(line -> line.startsWith("weir: "))

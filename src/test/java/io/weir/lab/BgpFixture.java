@@ -21,11 +21,7 @@ abstract class BgpFixture {
     static final int CONNECTIONS = 200;
     static final Duration OBSERVATION_TIME = Duration.ofMillis(500);
 
-    /**
-     * Asks a node to enter standby, and returns its answer. The node refuses until a peer is ready to take the VIPs, so
-     * this method retries. Waiting for the peer's BGP route is not enough, because the route can appear a moment before
-     * the peer counts as ready.
-     */
+    /** Asks a node to enter standby, retrying until a peer is ready to take over. Returns the response. */
     static String enterStandby(RoutedCluster cluster, Place node) {
         AtomicReference<String> response = new AtomicReference<>();
         Await.until("a peer is ready", () -> {
@@ -45,8 +41,7 @@ abstract class BgpFixture {
     static RoutedCluster startCluster(Layout layout, int hosts, Place... initialNodes) throws Exception {
         RoutedCluster cluster = new RoutedCluster(PREFIX, hosts, layout);
         try {
-            // The tests with four nodes open 10,000 connections. That load can delay BFD packets on a small machine,
-            // and the router would then withdraw the routes of live nodes.
+            // Relax the BFD timers for the heavy four-node tests, or the router could declare busy nodes dead.
             if (hosts == 4) {
                 cluster.slowDownBfd();
             }

@@ -28,7 +28,7 @@ abstract class BgpNodeFailureCases extends BgpFixture {
 
     @Test
     @Tag("slow")
-    void a_joining_node_gets_no_traffic_until_it_has_received_the_flows_of_a_dead_peer() throws Exception {
+    void connections_survive_when_a_new_node_replaces_a_dead_one() throws Exception {
         try (RoutedCluster cluster = startCluster(DIRECT_RETURN, 3, ONE, TWO);
                 CheckingClient client = openConnections(cluster, CONNECTIONS, ONE, TWO)) {
             drain(cluster, TWO);
@@ -41,7 +41,7 @@ abstract class BgpNodeFailureCases extends BgpFixture {
 
     @Test
     @Tag("slow")
-    void all_10000_connections_survive_node_failures_joins_upgrades_and_a_drain() throws Exception {
+    void no_connection_breaks_while_nodes_fail_join_and_restart() throws Exception {
         try (RoutedCluster cluster = startCluster(DIRECT_RETURN, 4, ONE, TWO, THREE);
                 AutoCloseable _ = () -> System.out.println(cluster.diagnosis());
                 CheckingClient client = openConnections(cluster, 10_000, ONE, TWO, THREE)) {
@@ -121,8 +121,7 @@ abstract class BgpNodeFailureCases extends BgpFixture {
             Outcome outcome = client.measure(OBSERVATION_TIME, Duration.ofSeconds(5));
             assertThat(outcome.survivors())
                     .isBetween(1L, CONNECTIONS - 1L)
-                    // Only the connections from the dead node's NAT source address should break. They were counted on
-                    // the servers, where a few health checks may have been counted too. So allow a small error.
+                    // Allow a small error, because node1Connections may include health checks.
                     .isCloseTo(CONNECTIONS - node1Connections, within(4L));
             Measurements.report(
                     "full NAT: all survive a join and a standby; %d of %d survive the failure of a node that opened %d",
@@ -131,11 +130,8 @@ abstract class BgpNodeFailureCases extends BgpFixture {
     }
 
     /**
-     * Drains one of the two servers, so that the test notices if a node loses a flow record.
-     *
-     * <p>A node that has lost a connection's record chooses a server again. Normally the hash picks the same server as
-     * before, so the loss goes unnoticed. But a drained server cannot be picked, so a connection to it would move to
-     * the other server and break.
+     * Drains one server, so that losing a flow breaks its connection. Otherwise, the hash would pick the same server
+     * again and hide the loss.
      */
     private static void drain(RoutedCluster cluster, Place node) {
         Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")

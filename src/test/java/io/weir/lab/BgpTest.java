@@ -205,8 +205,7 @@ class BgpTest extends BgpNodeFailureCases {
                 cluster.start(TWO);
                 cluster.awaitRoutes(ONE, TWO);
 
-                // The router now has a route to lb-2, but lb-2 may not be ready yet. Until it is, "weir standby" fails
-                // for another reason. So retry until the expected error appears.
+                // lb-2 may still be starting, so poll until we get the expected error.
                 Await.until(
                         "standby is refused because of the missing connections",
                         Duration.ofMinutes(1),

@@ -49,10 +49,7 @@ class ChangeStormTest {
     private static final int TIMEOUT_MS = 10_000;
     private static final int FIRST_CLIENT_PORT = 10_000;
 
-    /**
-     * The number of client ports. It is deliberately small, to test port reuse: a new connection may use a client port
-     * that still has an old flow to another listener.
-     */
+    /** Deliberately small, so that clients reuse their ports. */
     private static final int CLIENT_PORTS = 2_000;
 
     @Test
@@ -160,8 +157,8 @@ class ChangeStormTest {
         }
 
         /**
-         * Opens a connection from a client port that no other connection uses. If the kernel chose the port, it could
-         * pick the same one for two listeners. A server behind both listeners could not tell the two connections apart.
+         * Opens a connection from a unique client port. Otherwise, connections through two listeners could collide at
+         * the server.
          */
         private Optional<OpenConnection> open(int portIndex) throws IOException {
             int configVersion = ledger.latestChange(portIndex);

@@ -242,12 +242,7 @@ class ClusterLabTest {
         Await.until("the drain is cancelled on both nodes", () -> !isDrained(1, target) && !isDrained(2, target));
     }
 
-    /**
-     * Whether the nodes are in sync, and both of the test's connections are replicated.
-     *
-     * <p>A replica may be on either node, so this method adds up both nodes' counts. The reason is that connections can
-     * change owner: a node takes one over when it receives the reply to a keepalive probe.
-     */
+    /** Whether both nodes are in sync, and hold two replicated flows ("shadows") between them. */
     private static boolean haveBothConnections() {
         JsonNode first = get(1, "cluster/sync");
         JsonNode second = get(2, "cluster/sync");
@@ -318,7 +313,7 @@ class ClusterLabTest {
         }
     }
 
-    /** This test depends on the state left by the previous test: node 1's link is down, and node 2 has the VIP. */
+    /** Continues from the previous test: node 1 is disconnected, and node 2 has the VIP. */
     @Test
     @Order(6)
     @Tag("slow")

@@ -32,11 +32,7 @@ class ConsulTest {
      */
     private static final int INSTANCES = 120;
 
-    /**
-     * How many connections a measurement opens, in full round robin cycles over the expected instances. If Weir wrongly
-     * keeps a removed instance, the test must reach that instance too. The second cycle provides the extra connections
-     * for that.
-     */
+    /** Go around the instances twice, so that we also hit any instance that Weir should have removed. */
     private static final int CYCLES = 2;
 
     private static final String SERVER = "10.80.1.2";
@@ -97,19 +93,15 @@ class ConsulTest {
         weights.remove(instanceName(1));
         assertStableDistribution(consul, "one instance is left");
 
-        // Weir must keep using the last instance after it is deregistered. Consul then answers NXDOMAIN, which Weir
-        // treats as a failed lookup.
+        // With no instances left, Consul answers NXDOMAIN. Weir treats that as an error, and keeps its last target.
         consul.deregister(instanceName(0));
         node.awaitLine(line -> line.contains("discovery_failed"));
         assertStableDistribution(consul, "the last instance stays in use");
     }
 
     /**
-     * Over UDP, Consul returns only three of the five instances. Weir asks again over TCP, but only if the answer is
-     * flagged as truncated. So Consul needs the option "enable_truncate", which sets that flag.
-     *
-     * <p>The option is needed even with dnsmasq in between: three instances fit into 512 bytes, so dnsmasq has no
-     * reason to set the flag itself.
+     * Consul returns only three instances over UDP. With "enable_truncate", it sets the TC flag, so Weir retries over
+     * TCP.
      */
     @Test
     void weir_finds_all_instances_if_consul_marks_its_udp_answer_as_truncated() {
@@ -155,7 +147,7 @@ class ConsulTest {
         return "instance" + number;
     }
 
-    /** Checks the test's premise: the UDP answer lacks instances, and its TC flag is not set. */
+    /** Confirms that Consul silently omits some SRV records over UDP. */
     private void assertIncomplete(int dnsPort, String option) {
         String dig = "dig @127.0.0.1 -p %d +ignore %s SRV ".formatted(dnsPort, Consul.SERVICE);
         Await.until(

@@ -75,10 +75,8 @@ final class ControlSite implements AutoCloseable {
     }
 
     /**
-     * Reloads the running node with a new proxy {@code web}, so that tests can share the node. The proxy and its
-     * servers use fresh ports, so that state left by earlier tests does not affect them.
-     *
-     * <p>Closing the returned object shuts down the whole test network.
+     * Reloads the node with a new service on fresh ports, so that tests can share one node. Closing the result shuts
+     * down the whole site.
      */
     ControlSite withNewService(int servers, String proxyOptions, String settings) {
         ControlSite next = new ControlSite(site, weir, 100 * ++serviceCount);
@@ -119,7 +117,7 @@ final class ControlSite implements AutoCloseable {
                 """.formatted(Site.VIP_V4, Site.PORT + portOffset, targets, proxyOptions, weir.pinPath(), settings);
     }
 
-    /** Formats a configuration for a reload. It keeps the admin API enabled, because a reload cannot disable it. */
+    /** Formats a configuration with the admin API enabled. */
     String config(Desired desired) {
         return weir.configText(desired).replace(":admin-api {:enabled false", ":admin-api {:enabled true");
     }

@@ -130,7 +130,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void an_ipv4_target_on_the_vip_subnet_sees_the_vip_as_the_source_address() throws IOException {
+    void a_target_on_the_same_subnet_sees_traffic_from_the_vip() throws IOException {
         for (String vip : OfficeNetwork.VIP.both()) {
             assertThat(requestTcpAndUdp(vip, TO_NEAR))
                     .extracting(EchoReply::address)
@@ -139,7 +139,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void a_listener_without_a_vip_translates_ipv6_to_ipv4_only_if_cross_family_is_set() throws IOException {
+    void ipv6_to_ipv4_translation_is_optional_for_wildcard_listeners() throws IOException {
         assertThat(requestTcpAndUdp(OfficeNetwork.BALANCER.v6(), CROSS_FAMILY_ON))
                 .extracting(EchoReply::server)
                 .containsOnly("near");
@@ -150,10 +150,7 @@ abstract class CrossFamilyCases {
                 .isInstanceOf(ConnectException.class);
     }
 
-    /**
-     * Tests the translation of ICMP errors between IPv4 and IPv6. Packets hit the router's MTU limit after Weir has
-     * translated them. So Weir must translate the router's ICMP errors back to the sender's address family.
-     */
+    /** Path MTU discovery works only if Weir translates ICMP errors between IPv4 and IPv6. */
     @Test
     void both_ends_discover_a_path_mtu_of_1400_and_every_byte_arrives() throws Exception {
         limitRouterTo1400("add");
@@ -163,9 +160,8 @@ abstract class CrossFamilyCases {
                 int clientMtu = office.client.pathMtu(vip);
                 int serverMtu =
                         office.far.pathMtu(OfficeNetwork.BALANCER.swapped().sameFamilyAs(vip));
-                // The router limits packets to 1400 bytes after Weir has translated them. Translation makes an IPv4
-                // packet 20 bytes longer, so the IPv4 end may send only 1380 bytes. It makes an IPv6 packet 20 bytes
-                // shorter, so the IPv6 end may send 1420.
+                // Both ends should learn the router's MTU of 1400, adjusted by the 20 bytes that translation adds or
+                // removes.
                 assertThat(List.of(clientMtu, serverMtu))
                         .isEqualTo(vip.contains(":") ? List.of(1420, 1380) : List.of(1380, 1420));
                 Measurements.report(
@@ -240,7 +236,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void if_a_target_refuses_a_syn_weir_tries_another_target_without_a_client_retransmission() throws IOException {
+    void a_refused_syn_is_retried_immediately_on_another_target() throws IOException {
         long synRetransmits = office.client.counter("TcpExtTCPSynRetrans");
         for (String vip : OfficeNetwork.VIP.both()) {
             long refusals = office.near.counter("TcpOutRsts");

@@ -41,7 +41,7 @@ abstract class DashboardCases {
     }
 
     @Test
-    void the_dashboard_shows_totals_live_rates_a_pending_drain_and_a_failed_server() throws IOException {
+    void the_dashboard_shows_live_traffic_and_server_states() throws IOException {
         ControlSite control = shared.withNewService(2, "", HEALTH_SETTINGS);
         try (Browser browser = Browser.open(new BrowserHost(control.site().balancer()))) {
             browser.setViewport(1366, 768, false);

@@ -79,7 +79,7 @@ abstract class DashboardStatisticsCases {
     }
 
     @Test
-    void proxy_totals_count_each_target_once_even_if_a_search_hides_it() {
+    void searching_does_not_change_the_totals_of_a_proxy() {
         setCounters("web", "10.0.0.1:80", 1);
         setCounters("web", "10.0.0.2:80", 2);
         setCounters("web", "10.0.0.3:80", 4);
@@ -123,7 +123,7 @@ abstract class DashboardStatisticsCases {
 
     /** This test also checks that a restart of the node clears the graph's history. */
     @Test
-    void a_graph_shows_no_rate_after_missing_samples_or_a_counter_reset() {
+    void missing_samples_leave_a_gap_in_the_graph() {
         openPage();
         // The script records all its samples synchronously, so the page's polling cannot add samples in between.
         JsonNode result = browser.run("""

@@ -27,8 +27,7 @@ final class DetachCheck {
     private long changedLines;
 
     /**
-     * Turns IP forwarding off, and then records the host's initial state. Weir will turn forwarding on, so the test can
-     * check that detaching restores the setting.
+     * Turns IP forwarding off, and records the host's state for later comparison.
      *
      * @param device the client-facing interface
      */

@@ -82,7 +82,7 @@ abstract class DirectReturnBalancingCases {
         Await.until("datagrams are limited", () -> office.weir.packetCount("source_limited") > 0);
     }
 
-    /** Checks the counts through two features that depend on them: least-connections balancing and draining. */
+    /** Draining and the least-connections algorithm both need correct connection counts. */
     @Test
     void open_connections_are_counted_in_direct_server_return() throws IOException {
         configure("192.0.2.21", "192.0.2.11", ":load-balancing {:algorithm :least-connections }");

@@ -175,10 +175,7 @@ abstract class DirectReturnCases {
         }
     }
 
-    /**
-     * Restores the router's MTU and clears the cached path MTUs, so that path MTU discovery is tested again in the next
-     * XDP mode.
-     */
+    /** Undoes the MTU changes before the tests are repeated in another XDP mode. */
     @AfterParameterizedClassInvocation
     void restoreMtu() {
         office.router.run("ip link set far mtu 1500");
@@ -243,10 +240,7 @@ abstract class DirectReturnCases {
         }
     }
 
-    /**
-     * Waits until the proxy's health status contains the given diagnostic hint. Polling is needed because the hint
-     * comes from an extra test connection, which can time out on a busy host.
-     */
+    /** Waits until the proxy's health status contains the given text. */
     private void awaitHint(String proxy, String hint) {
         Await.until(proxy + " reports: " + hint, () -> health().get(proxy).contains(hint));
     }
@@ -258,10 +252,7 @@ abstract class DirectReturnCases {
                 .toList();
     }
 
-    /**
-     * Returns the health of each proxy's first target, by proxy name. Each value is a status such as "unknown", a
-     * space, and the target's JSON.
-     */
+    /** Maps each proxy's name to the health of its first target, formatted as "STATUS JSON". */
     private Map<String, String> health() {
         Map<String, String> health = new HashMap<>();
         new LabAdminClient(office.balancer)

@@ -58,7 +58,7 @@ class DiscoveryChurnTest {
     private record Sample(int second, long heapKb, long series, long targets) {}
 
     @Test
-    void constant_target_changes_break_no_connection_and_leak_no_memory_or_metrics() throws IOException {
+    void connections_survive_frequent_changes_to_the_target_list() throws IOException {
         try (ControlSite control = ControlSite.withoutNode(1)) {
             Site site = control.site();
             site.serverHost(1).ip("route add local 10.128.0.0/9 dev lo");

@@ -47,8 +47,7 @@ record Distribution(List<Integer> counts, List<Integer> weights) {
     }
 
     /**
-     * Returns the p-value of the chi-square test, assuming that Weir follows the weights. The formula is exact for
-     * three servers: with two degrees of freedom, the upper tail of the distribution is exp(-x/2).
+     * Returns the p-value of the chi-square test. The formula holds only for three servers (two degrees of freedom).
      */
     double pValue() {
         if (weights.size() != 3) {

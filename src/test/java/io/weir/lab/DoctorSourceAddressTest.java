@@ -79,7 +79,7 @@ class DoctorSourceAddressTest {
     }
 
     @Test
-    void doctor_tests_a_shared_backend_from_the_nat_source_address_of_each_proxy() {
+    void doctor_tests_the_source_address_of_every_proxy() {
         reject("ip saddr " + SOURCE);
         configure(proxy("first", ":port 81", "10.0.0.80") + proxy("second", ":port 82", SOURCE), "");
         assertThat(problems()).singleElement().asString().contains("10.0.0.1:80 of second", BLOCKED_MESSAGE);
@@ -135,7 +135,7 @@ class DoctorSourceAddressTest {
     }
 
     @Test
-    void doctor_tests_a_nat_source_address_only_after_the_cloud_has_routed_it_to_this_host() {
+    void doctor_tests_only_addresses_that_are_routed_to_this_host() {
         reject("ip saddr " + SOURCE);
         lab.write("hook", "touch $0.called; test -e $0.moved");
         configure(
@@ -149,16 +149,14 @@ class DoctorSourceAddressTest {
     }
 
     /**
-     * In a cloud, an {@code :address-hook} program routes addresses to this host, and the node lists them in the file
-     * {@link RuntimeFile#ROUTED}. "weir doctor" must test a NAT source address only if that file lists it, because
-     * replies to other addresses may go to another host.
+     * In a cloud, "weir doctor" can test a source address only if it is routed to this host. A file lists those
+     * addresses.
      */
     @Test
-    void doctor_needs_a_valid_list_of_routed_addresses_to_test_a_source_address() throws IOException {
+    void doctor_ignores_a_missing_or_corrupt_address_file() throws IOException {
         reject("ip saddr " + SOURCE);
-        // This test writes the file of routed addresses itself. "weir doctor" uses that file only if an :address-hook
-        // is configured, but a node with a hook would overwrite the file. So configure the hook for the doctor, and run
-        // the node without it.
+        // Configure :address-hook for "weir doctor" only. With a hook, the node would overwrite the file that this test
+        // writes.
         String proxy = proxy("web", ":port 80", SOURCE);
         configure(proxy, "");
         desired = ConfigFile.parse(

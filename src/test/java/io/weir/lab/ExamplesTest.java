@@ -235,10 +235,7 @@ class ExamplesTest {
         assertThat(Collections.list(registry.metricFamilySamples())).hasSize(1);
     }
 
-    /**
-     * The example's health checks must run in the test's network namespace. They use virtual threads, which always stay
-     * in the namespace where their JVM was started. So the test starts a separate JVM in its namespace.
-     */
+    /** Runs the example in a separate JVM, because virtual threads cannot switch network namespaces. */
     @Test
     @Order(4)
     void the_health_example_reports_that_a_stopped_server_is_unhealthy() {

@@ -77,7 +77,7 @@ abstract class ExplainCases extends TraceCases {
      */
     @Test
     @Order(4)
-    void explain_detects_that_the_client_port_already_has_a_connection_to_the_target() throws IOException {
+    void the_explain_command_detects_a_source_port_conflict() throws IOException {
         for (int port = 26_000; port < 26_008; port++) {
             site.lab().autoClose(connectFrom(port, 91)).request();
 
@@ -105,7 +105,7 @@ abstract class ExplainCases extends TraceCases {
 
     @Test
     @Order(6)
-    void explain_predicts_the_target_when_a_client_reuses_the_port_of_a_closed_connection() throws IOException {
+    void the_explain_command_predicts_the_target_of_a_reconnecting_client() throws IOException {
         for (int round = 0; round < 4; round++) {
             JsonNode explanation = explain(Site.CLIENT_V4 + ":25000", "86");
             assertThat(explanation.path("state").asText("none")).isEqualTo(round == 0 ? "none" : "closed");

@@ -59,10 +59,7 @@ class FaultTest {
         site.switchMode(mode, () -> weir.reconfigure(weir.configText(site.desired(SETTINGS.withXdpMode(mode), 100))));
     }
 
-    /**
-     * Weir must also count the refused frames as lost. It learns of them from a kernel tracepoint, because an XDP
-     * program is not told when its redirect fails.
-     */
+    /** Weir must also count the refused frames as lost. */
     @Test
     @Order(1)
     void forwarding_falls_back_to_tc_when_a_NIC_refuses_redirected_frames() throws Exception {

@@ -17,10 +17,7 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FullNatCases {
 
-    /**
-     * Settings that enable the metrics and the admin API. Every test that reloads the shared node must include them,
-     * because a reload cannot turn these features off.
-     */
+    /** Enables the metrics and the admin API. A reload cannot disable them, so all tests must keep them on. */
     static final String API_AND_METRICS = ":metrics {:enabled true} :admin-api {:enabled true}";
 
     private static final String FULL_NAT = ":mode :full-nat ";

@@ -54,7 +54,7 @@ class FullNatChangeTest {
 
     @Test
     @Tag("slow")
-    void full_nat_supports_port_ranges_source_routes_draining_and_rate_limits() throws IOException {
+    void routing_and_rate_limiting_still_work_in_full_nat() throws IOException {
         try (OfficeNetwork office = new OfficeNetwork(XdpMode.TC)) {
             List.of(office.near, office.far, office.container).forEach(host -> Backend.start(host, host.role(), 8085));
             office.startNode(
@@ -186,7 +186,7 @@ class FullNatChangeTest {
 
         @Test
         @Order(4)
-        void full_nat_reserves_the_upper_half_of_the_ports_if_all_ports_are_ephemeral() throws IOException {
+        void weir_reserves_the_high_ports_for_nat_when_necessary() throws IOException {
             if (node == null || !node.isAlive()) {
                 startWithAllPortsEphemeral();
             }

@@ -35,10 +35,7 @@ class FullNatPairTest {
         }
     }
 
-    /**
-     * Checks that open connections to this backend port survive when the first node is killed. The first node must be
-     * the VRRP master.
-     */
+    /** Kills the first node, which must be the VRRP master, and asserts that all connections survive. */
     static void assertConnectionsSurviveFailure(Drill drill, int port) {
         drill.rack().in(Rack.BACKEND, "ip -4 route del default; ip -6 route del default");
         drill.client().hold(CONNECTIONS);

@@ -28,9 +28,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The addresses, servers and clients that an HAProxy or nginx configuration file mentions. This class parses the
- * original file itself, because Weir's importer may skip parts of the file. Only the health checks and the values of
- * variables are taken from the importer's output.
+ * Works out which test network an HAProxy or nginx configuration needs. Reads the original file, since the imported
+ * version may be incomplete.
  */
 final class ImpliedNetwork {
 
@@ -239,7 +238,7 @@ final class ImpliedNetwork {
                 + ":" + socket.port();
     }
 
-    /** Returns a server's service and health check sockets. Closing them simulates a failure of the server. */
+    /** Returns all sockets of a server, including those for health checks. */
     Stream<AddressPort> socketsOf(String server) {
         return sockets.keySet().stream()
                 .filter(socket -> name(socket).equals(server))

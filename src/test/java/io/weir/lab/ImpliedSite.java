@@ -86,9 +86,9 @@ final class ImpliedSite implements AutoCloseable {
     }
 
     /**
-     * Configures a host's end of a link, and makes the other end the host's default gateway.
+     * Configures one end of a link, with the other end as its default gateway.
      *
-     * @param hostNumber 1 if the host's addresses end in .1 and the gateway's in .2, or 2 for the reverse
+     * @param hostNumber the last byte of the host's address, 1 or 2
      */
     private void configure(
             Host host, String device, String v4, String v6, int hostNumber, Stream<IpAddress> extraAddresses) {
@@ -158,7 +158,7 @@ final class ImpliedSite implements AutoCloseable {
     /**
      * Starts Weir on the balancer host.
      *
-     * @param configuration takes the required settings, such as the pin path, and returns the configuration file's text
+     * @param configuration builds the configuration text from the given settings
      */
     Program startWeir(Function<Map<String, String>, String> configuration) {
         Weir weir = new Weir(balancer, "weir");

@@ -36,8 +36,7 @@ import javax.net.ssl.SSLContext;
 final class ImportComparison {
 
     /**
-     * The number of attempts before a mismatch between Weir and HAProxy or nginx is reported. One mismatch can be
-     * accidental, because connections that are still closing affect the choice of server.
+     * How many times to try before reporting a mismatch. Connections that are still closing can skew a single attempt.
      */
     private static final int ATTEMPTS = 3;
 
@@ -160,8 +159,7 @@ final class ImportComparison {
 
     private void compareRequests(List<ListenerProbe> requests, ImpliedSite original, ImpliedSite weir)
             throws InterruptedException {
-        // Give the health checks time to run, so that a wrongly imported check affects the results. Use a fixed sleep,
-        // because HAProxy and nginx do not signal when their checks have run.
+        // Wait for the health checks to run. HAProxy and nginx do not signal this, so just sleep.
         Thread.sleep(network.detectionTime());
         responsesByPort.clear();
         int connections = Math.min(CONNECTIONS_PER_SERVER * network.largestPoolSize(), ImpliedSite.MANY_CLIENTS.size());

@@ -146,10 +146,7 @@ class ImportLabTest {
         }
     }
 
-    /**
-     * Starts a server that supports both NAT and direct server return. Replies from the server's own address go through
-     * the balancer, as NAT requires. Replies from the VIP, which the server has on lo, bypass the balancer.
-     */
+    /** Starts a server that works with both NAT and direct server return. */
     private static List<MockServer> serve(Host host, String name, String address) {
         host.run("""
                 sysctl -qw net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2 net.ipv4.conf.all.accept_redirects=0 net.ipv4.conf.eth0.accept_redirects=0

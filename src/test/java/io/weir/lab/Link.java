@@ -39,10 +39,7 @@ public record Link(Host host, String device, Host peer, String peerDevice) {
         return setOffloads("tx on tso on gso on gro off");
     }
 
-    /**
-     * Attaches an XDP_PASS program to {@code device}. A veth can receive XDP_TX frames from its peer only if it has an
-     * XDP program of its own. To receive XDP_REDIRECT frames, it needs only GRO.
-     */
+    /** Attaches a no-op XDP program, which a veth needs in order to receive XDP_TX frames. */
     public Link withXdpPass() {
         Path program = host.lab().file("pass.o");
         try {

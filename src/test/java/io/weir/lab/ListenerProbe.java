@@ -31,15 +31,10 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 
 /**
- * A test request that finds out which {@link MockServer}s are behind a listener.
+ * Sends requests to a listener to find out which {@link MockServer}s answer.
  *
- * <p>Each result is the name of the server that replied. The suffix {@code @client} means that the server saw the
- * client's address. The suffix {@code +v1} or {@code +v2} means that the server received a PROXY header.
- *
- * <p>The result is {@link #NO_REPLY} if there was no reply, and {@link #BALANCER_REPLY} if the load balancer replied.
- *
- * @param clients the source addresses, which are used in round robin order
- * @param serverName the SNI name to send in a TLS ClientHello; if empty, an HTTP request is sent
+ * @param clients the source addresses, used in turn
+ * @param serverName the SNI name, or empty for plain HTTP
  */
 record ListenerProbe(
         List<IpAddress> clients, IpAddress address, int port, Protocol protocol, Optional<String> serverName) {
@@ -59,11 +54,9 @@ record ListenerProbe(
     private static final int REPLY_TIMEOUT_MS = 6000;
 
     /**
-     * Opens connections one by one, and counts the answers per server. All connections stay open until the end, so that
-     * least-connections balancing has connections to count.
+     * Opens connections, keeps them all open, and counts the replies per server.
      *
-     * @param gapMs how long to wait for an answer before opening the next connection anyway. An unanswered connection
-     *     keeps waiting in the background
+     * @param gapMs the longest wait between connections
      */
     SortedMap<String, Integer> countReplies(Host host, int connections, int gapMs) {
         return host.inNewThread(() -> {

@@ -88,8 +88,7 @@ final class ListenerProbes {
                             .toList())
                     .forEach(client -> clients.add(List.of(client)));
         }
-        // Also test a client on the load balancer itself. Linux gives such a client the destination address as its
-        // source address.
+        // Also connect from the load balancer itself.
         clients.add(List.of(address));
         clients.forEach(sources ->
                 probes.add(new ListenerProbe(sources, address, port.number(), port.protocol(), Optional.empty())));

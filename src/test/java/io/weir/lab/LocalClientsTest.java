@@ -50,13 +50,12 @@ class LocalClientsTest {
         office = new OfficeNetwork(XdpMode.NATIVE);
         detachCheck = new DetachCheck(office.balancer, office.weir, "eth0");
         Backend.start(office.far, "far", TARGET_PORT);
-        // Bind a separate server socket to each address. A wildcard UDP socket would reply from the wrong address: for
-        // a client on the same host, the kernel picks the client's address as the source.
+        // Bind to each address separately, because a wildcard UDP socket would reply from the wrong address.
         Stream.of(LOOPBACK, OfficeNetwork.BALANCER)
                 .flatMap(addresses -> addresses.both().stream())
                 .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, TARGET_PORT)));
-        // Start without loopback targets. They make Weir change sysctls, which could mask bugs in the tests that run
-        // first.
+        // The first tests must pass without the sysctls that Weir sets for loopback targets. So add those targets
+        // later.
         node = office.startNode(
                 wildcardProxy(80, OfficeNetwork.FAR.both(), FULL_NAT_LOCAL)
                         + wildcardProxy(83, OfficeNetwork.FAR.both(), ":hairpin true :local-clients true")
@@ -129,7 +128,7 @@ class LocalClientsTest {
 
     @Test
     @Order(7)
-    void a_local_target_can_serve_the_other_ip_family_without_a_configured_nat_source_address() throws IOException {
+    void local_targets_serve_both_ipv4_and_ipv6_clients() throws IOException {
         office.weir.reload(office.configuration(crossFamilyLocalProxies(), ""));
         assertLocalTargetsServeTheOtherFamily();
     }
@@ -224,19 +223,15 @@ class LocalClientsTest {
         assertThat(steps.apply(OfficeNetwork.BALANCER.v4())).contains("by lo").doesNotContain(warning);
     }
 
-    /**
-     * The test adds 10.78.0.1/24 to lo. Linux then treats 10.78.0.2 as local too, although no interface has that
-     * address. A wildcard listener without :local-clients must not intercept connections to 10.78.0.2.
-     */
+    /** With 10.78.0.1/24 on lo, Linux also accepts connections to 10.78.0.2. Weir must leave them alone. */
     @Test
     @Order(12)
-    void a_wildcard_listener_on_lo_does_not_capture_the_whole_subnet_of_an_address() throws IOException {
+    void a_wildcard_listener_on_loopback_serves_only_assigned_addresses() throws IOException {
         office.balancer.run("ip address add 10.78.0.1/24 dev lo");
         Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));
         String proxy =
                 wildcardProxy(80, OfficeNetwork.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");
-        // This test needs Weir to listen on lo. In native XDP mode, Weir does so only if some proxy has :local-clients.
-        // So add a second proxy with that option, on port 81.
+        // The proxy on port 81 is only there to make Weir attach to lo.
         office.weir.reconfigure(office.configuration(
                 proxy + wildcardProxy(81, OfficeNetwork.FAR.both(), FULL_NAT_LOCAL), API_SETTINGS));
         assertServed(OfficeNetwork.BALANCER, 80, "far");
@@ -293,7 +288,7 @@ class LocalClientsTest {
 
     @Test
     @Order(1)
-    void only_wildcard_listeners_with_the_local_clients_option_serve_loopback_clients() {
+    void a_connection_to_localhost_is_refused_by_default() {
         // Both ports must refuse the client. Port 85 lacks :local-clients, and port 87 listens only on a VIP.
         for (int port : List.of(85, 87)) {
             assertThatThrownBy(() -> EchoClient.tcp(office.balancer, LOOPBACK.v4(), port))

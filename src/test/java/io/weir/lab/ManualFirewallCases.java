@@ -57,10 +57,7 @@ abstract class ManualFirewallCases {
         return site.links().get(1);
     }
 
-    /**
-     * Weir normally forwards packets itself, so they bypass the firewall. But it leaves a packet to the kernel if the
-     * packet exceeds the outgoing link's MTU. The test therefore sends large requests, to exercise the firewall rules.
-     */
+    /** The large payloads make Weir hand the packets to the kernel. Small ones would bypass the firewall. */
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "TC"})
     void the_documented_firewall_rules_let_clients_reach_backends_only_through_weir(XdpMode mode) throws Exception {

@@ -41,12 +41,7 @@ final class MockServer implements AutoCloseable {
     private static final String LDAP_SUCCESS = fromHex("300c02010161070a010004000400");
     private static final String MYSQL_GREETING = "\nmock-5.7\0" + "\1".repeat(12) + "\0" + "\2".repeat(31);
 
-    /**
-     * How a server responds to health checks.
-     *
-     * @param expected the checks that the server must be able to answer
-     * @param passes false if the server answers HTTP and Redis checks with an error
-     */
+    /** The health checks that a mock server supports, and whether it reports itself as healthy. */
     record Checks(List<HealthCheck> expected, boolean passes, Supplier<SSLContext> tls) {
 
         static Checks plain(boolean passes) {
@@ -129,8 +124,7 @@ final class MockServer implements AutoCloseable {
                 write(socket, response(socket.getInetAddress(), request.proxyHeader()));
                 socket.getInputStream().readAllBytes();
             } else if (request.text().matches("(?s)\26.{8}\3\0.*")) {
-                // Reply with a TLS alert. HAProxy's ssl-hello-chk sends an SSLv3 hello, which real servers also reject
-                // with an alert.
+                // Reject HAProxy's SSLv3 health check with a TLS alert, as a real server would.
                 write(socket, fromHex("15030000020228"));
             } else if (request.text().startsWith("\26")) {
                 var hello = new ByteArrayInputStream(request.text().getBytes(ISO_8859_1));
@@ -220,10 +214,8 @@ final class MockServer implements AutoCloseable {
     }
 
     /**
-     * Builds the server's replies for a send/expect health check, one for each step that expects a reply.
-     *
-     * <p>The server does no separate read for a step that only sends. That step's message can arrive together with the
-     * next one. One read would then consume both messages, and a second read would hang.
+     * Builds one reply for each "expect" step of a health check. Send-only steps get no separate read, which would hang
+     * if two messages arrived together.
      */
     private static Stream<Reply> stepReplies(HealthCheck check) {
         return check.options().steps().stream()

@@ -37,7 +37,7 @@ final class OfficeNetwork implements AutoCloseable {
             return address.contains(":") ? v6 : v4;
         }
 
-        /** Swaps the IPv4 and IPv6 addresses, so that {@link #sameFamilyAs} returns an IPv6 address for IPv4 and vice versa. */
+        /** Swaps the IPv4 and IPv6 addresses. */
         DualStack swapped() {
             return new DualStack(v6, v4);
         }

@@ -45,11 +45,7 @@ final class Operator {
     private final Service[] services;
     private final Map<Action, Integer> actionCounts = new EnumMap<>(Action.class);
 
-    /**
-     * Creates a simulated operator that manages proxies on consecutive ports.
-     *
-     * @param services the number of ports
-     */
+    /** @param services the number of proxies, on consecutive ports from {@code firstPort} */
     Operator(
             Site site,
             LoadBalancer balancer,
@@ -227,7 +223,7 @@ final class Operator {
         services[index] = next;
     }
 
-    /** Picks the port's next configuration: either no proxy, or random weights that leave a usable target. */
+    /** Randomly removes the proxy or changes its weights. */
     private Service randomNextState(int index) {
         if (services[index].isListening() && random.nextInt(4) == 0) {
             return services[index].withWeights(new int[serverCount]);

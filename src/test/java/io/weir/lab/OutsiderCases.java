@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Tests that outsiders cannot control or read a node: other local users, hosts on the same link, and web pages. */
+/** Tests that unauthorized users cannot control a node or read its data. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 abstract class OutsiderCases {
 

@@ -22,10 +22,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/**
- * Tests the state that two nodes in full NAT mode share: connection counts, persistence and the choice of a backup
- * target. Each test has its own proxies and servers. The order is fixed, because the sixth test kills the first node.
- */
+/** Tests state sharing between two full NAT nodes. The order is fixed, because one test kills a node. */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class PairStateTest {
@@ -36,11 +33,8 @@ class PairStateTest {
     private static final int MAX_CONNECTIONS = 6;
 
     /**
-     * A placeholder target that no test connects to.
-     *
-     * <p>Its port must differ from the real servers' ports. Configuring a target makes the data path handle replies
-     * from that target's port. With a shared port, a test could therefore pass even if Weir forgot to add the real
-     * server to the BPF maps.
+     * A target that no test connects to. It needs its own port, or a test could pass even if the real server were
+     * missing from the BPF maps.
      */
     private static final String PLACEHOLDER_TARGET = "192.0.2.99:7099";
 
@@ -75,7 +69,7 @@ class PairStateTest {
 
     @Test
     @Order(1)
-    void the_node_that_gains_the_vip_takes_over_idle_connections_from_a_running_peer() throws IOException {
+    void the_new_master_takes_over_idle_connections() throws IOException {
         LimitedService service = LimitedService.start("idle", 31, "192.0.2.81");
         makeDiscoveredTargetsDiffer(); // prepares the next test; a mismatch takes 10 s to be reported
         List<EchoClient> idle = List.of(service.connect(), service.connect());
@@ -158,7 +152,7 @@ class PairStateTest {
 
     @Test
     @Order(5)
-    void connections_to_a_removed_target_survive_a_failover_to_a_rebooted_node() throws IOException {
+    void connections_survive_a_failover_even_if_their_target_was_removed() throws IOException {
         LimitedService service = LimitedService.startWithDiscovery("removed", 34, "192.0.2.84", 7002, true);
         List<EchoClient> open = List.of(service.connect(), service.connect());
         List.of(first, second).forEach(node -> setOnlyTarget(node, service, PLACEHOLDER_TARGET));
@@ -247,10 +241,7 @@ class PairStateTest {
                 .containsOnly("web2");
     }
 
-    /**
-     * The test imitates an installation. The package starts a node without proxies, and the operator then restarts the
-     * node with a real configuration.
-     */
+    /** Simulates a fresh install: the node starts empty, then restarts with a real configuration. */
     @Test
     @Order(7)
     void a_newly_configured_node_is_not_ready_until_it_is_in_sync_with_its_peer() {
@@ -259,9 +250,7 @@ class PairStateTest {
         Program empty = weir.launch("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pinPath()));
         empty.awaitLine(line -> line.contains(" ready: "));
         empty.stop();
-        // Below, a new node joins with the same ID as a running peer, and must be rejected. Of two nodes with one ID,
-        // the cluster rejects the one that started later. It can tell the order reliably only if the starts are more
-        // than 5 s apart, so wait that long.
+        // If two nodes have the same ID, the younger one is rejected. This needs an age gap of more than 5 s.
         Await.until(
                 "the peer is more than 5 s old", () -> System.nanoTime() - readyAtNanos > TimeUnit.SECONDS.toNanos(5));
 

@@ -66,8 +66,7 @@ class PairTest {
             Await.until("the second node has all replicas", () -> second.replicaCount() == CONNECTIONS);
             List<String> results = new ArrayList<>();
             results.add(measureReroute("routed to the second node only", () -> rack.enableEcmp(Place.TWO)));
-            // All traffic now goes through node 2. Once a flow has bypassed node 1 for 2 s, node 1 stops owning it and
-            // keeps only a replica. Keep sending until node 1's replica count includes every flow.
+            // Keep the connections busy until node 2 owns them all, and node 1 has only replicas.
             Await.until("the first node has released the flows", () -> {
                 drill.client().startMeasurement();
                 assertAllRespond();

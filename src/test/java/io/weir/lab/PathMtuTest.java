@@ -54,10 +54,7 @@ class PathMtuTest {
     /** The listener port on which IPv4 clients get IPv6 targets, and IPv6 clients get IPv4 targets. */
     private static final int CROSS_FAMILY_PORT = 9001;
 
-    /**
-     * The subnet of one link in the chain of hosts. The end nearer the client has host number 1, and the other end has
-     * host number 2. The VIPs are the load balancer's addresses on its client-side link.
-     */
+    /** The IPv4 and IPv6 prefixes of one link. Host 1 is on the client's side, and host 2 on the server's. */
     private record Subnet(String v4, String v6) {
         String v4(int host) {
             return v4 + host;
@@ -215,13 +212,7 @@ class PathMtuTest {
         setMtu(SMALL_MTU);
     }
 
-    /**
-     * Sets the MTU of the link under test.
-     *
-     * <p>The data path caches the MTU of its link to the servers, so after changing that link, this method waits for
-     * the cache to refresh. Otherwise the data path could forward an oversized GSO packet instead of sending the ICMP
-     * error that the test expects. The veth would not reject such a packet either.
-     */
+    /** Sets the link's MTU, and waits for Weir to refresh its cached value if necessary. */
     private void setMtu(int bytes) {
         bottleneckLink.mtu(bytes);
         if (bottleneckLink == links.get(1 + Bottleneck.SERVER_CABLE.ordinal())) {

@@ -52,11 +52,7 @@ abstract class PerDatagramCases {
             return 5300 + ordinal();
         }
 
-        /**
-         * Returns the VIP for this forwarding mode. Direct server return and full NAT cannot share a VIP. For direct
-         * server return, every server has the VIP as a local address. In full NAT, a server addresses its replies to
-         * the VIP, so it would deliver them to itself.
-         */
+        /** Direct server return needs its own VIP, because the servers have that address too. */
         DualStack vip() {
             return this == DIRECT_RETURN ? OfficeNetwork.SPARE : OfficeNetwork.VIP;
         }
@@ -124,21 +120,20 @@ abstract class PerDatagramCases {
     @ParameterizedTest
     @EnumSource
     void round_robin_spreads_the_datagrams_of_one_socket_over_the_servers(ForwardingMode mode) throws IOException {
-        // For direct server return, use a client on the servers' subnet. Replies to a remote client would pass through
-        // the load balancer, which is the servers' default gateway.
+        // Direct server return needs a client on the servers' subnet, so that replies bypass the load balancer.
         Host client = mode == ForwardingMode.DIRECT_RETURN ? office.neighbour : office.client;
         for (String vip : mode.vip().both()) {
             assertThat(respondingServers(client, vip, mode.port(), 40, 20))
                     .filteredOn("one"::equals)
                     .hasSize(20);
-            // Datagrams of 4000 bytes are fragmented, so do not expect an exact split. Weir balances fragments by a
-            // hash of the IP ID instead of round robin, so that all fragments of a datagram reach the same server.
+            // These datagrams get fragmented, and round robin does not apply to fragments. Only check that both servers
+            // answer.
             assertThat(respondingServers(client, vip, mode.port(), 40, 4000)).containsOnly("one", "two");
         }
     }
 
     @Test
-    void per_datagram_balancing_uses_all_servers_with_the_default_algorithm() throws IOException {
+    void the_default_algorithm_spreads_datagrams_over_all_servers() throws IOException {
         for (String vip : OfficeNetwork.VIP.both()) {
             assertThat(respondingServers(office.client, vip, PER_DATAGRAM_PORT, 60, 20))
                     .containsOnly("one", "two");

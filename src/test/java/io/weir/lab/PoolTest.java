@@ -225,8 +225,8 @@ class PoolTest {
     }
 
     /**
-     * This test runs early to speed up the others. All tests share one node, which starts with the huge deny list that
-     * this test needs. That list slows down every reload and restart, until this test replaces it with a short one.
+     * The shared node starts with a huge deny list. This test replaces it, so running it early speeds up the other
+     * tests.
      */
     @Test
     @Order(2)

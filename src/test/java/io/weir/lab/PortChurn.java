@@ -22,11 +22,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Tests the reuse of NAT source ports, with many short connections from one NAT address to one server. The server
- * closes first, so its old socket is still in TIME-WAIT when a port is reused.
- *
- * <p>A socket in TIME-WAIT can reject a new SYN whose TCP timestamp seems too old. To provoke this, the clients use
- * different timestamp clocks, and one client sends no timestamps.
+ * Opens many short connections, to test reusing NAT ports that are still in TIME-WAIT on the server. The clients' TCP
+ * timestamps differ on purpose, because the server may reject a SYN that looks old.
  */
 final class PortChurn {
 
@@ -37,11 +34,10 @@ final class PortChurn {
     private PortChurn() {}
 
     /**
-     * Opens and closes the given number of connections, and returns the rate per second. Removes all proxies from the
-     * node afterwards.
+     * Opens and closes many connections, and returns their rate per second. Leaves the node without proxies.
      *
      * @param site an unused network from {@link Site#twoArm}, with offloads enabled
-     * @param ephemeralPorts the load balancer's ephemeral port range; Weir takes its NAT ports from outside this range
+     * @param ephemeralPorts the port range that Weir must not use for NAT
      */
     static double run(Site site, Weir weir, int connections, String ephemeralPorts) throws Exception {
         Lab.Checkpoint checkpoint = site.lab().checkpoint();

@@ -94,8 +94,7 @@ public final class Program implements AutoCloseable {
 
     String awaitLine(Predicate<String> predicate, Duration timeout) {
         return Await.present(() -> description + " prints the expected line" + describeOutput(), timeout, () -> {
-            // Check for the exit before searching the output. Otherwise the last line could arrive between the search
-            // and the check, and would be missed.
+            // Check for exit first, or we could miss the last line of output.
             boolean hasExited = !process.isAlive() && readers.stream().noneMatch(Thread::isAlive);
             var found = java.util.stream.Stream.concat(output.stream(), errors.stream())
                     .filter(predicate)

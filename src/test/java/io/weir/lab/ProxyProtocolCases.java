@@ -43,11 +43,7 @@ abstract class ProxyProtocolCases {
     private static final int BUSY_SERVER_PORT = 2626;
     private static final int BURST_CONNECTIONS = 60;
 
-    /**
-     * Firewall rules that let a burst of clients connect to a server with a short accept queue. Normally the queue
-     * would fill up, and the server would ignore further SYNs. These rules drop each handshake's final ACK, so the
-     * queue stays empty and every client gets a SYN-ACK.
-     */
+    /** Firewall rules that let only SYNs through, so the server's accept queue stays empty. */
     private static final String SYN_ONLY_RULES = """
             table inet handshakes {
               chain only { type filter hook input priority 0; tcp dport %d tcp flags & syn == 0 drop; }
@@ -254,11 +250,7 @@ abstract class ProxyProtocolCases {
         assertThat(lossyHost.run("nft list chain inet loss once")).containsPattern("packets ([89]|\\d\\d+) ");
     }
 
-    /**
-     * The test overflows the server's accept queue. The clients have already received SYN cookies, so they consider
-     * themselves connected, but the server drops the segments with their PROXY headers. Weir must resend the headers,
-     * so that every connection starts with one when the server finally accepts it.
-     */
+    /** A full accept queue makes the server drop PROXY headers, so Weir must resend them. */
     @Test
     @Order(6)
     void a_burst_of_connections_succeeds_even_if_the_server_backlog_overflows() throws Exception {

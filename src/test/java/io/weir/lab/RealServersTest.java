@@ -48,8 +48,7 @@ class RealServersTest {
     void mysql_check_detects_the_role_of_a_real_mariadb_server() {
         Path dataDirectory = site.lab().file("mariadb");
         host.run("mariadb-install-db --no-defaults --user=root --datadir=" + dataDirectory + " >/dev/null 2>&1");
-        // Add the load balancer to /etc/hosts, because MariaDB applies --max-connect-errors only to clients with a host
-        // name. The test verifies that health checks do not trigger this limit.
+        // MariaDB enforces --max-connect-errors only for clients with a host name, so give the load balancer one.
         Path hosts = site.lab().write("hosts", "127.0.0.1 localhost\n10.80.1.1 balancer\n");
         host.start(
                         "unshare",

@@ -60,13 +60,7 @@ abstract class RebalanceCases {
         return host;
     }
 
-    /**
-     * Adds a third server, and rebalances. Each server must end up within 5 % of its fair share of the connections.
-     *
-     * <p>The tolerance is needed because a few clients may reconnect to an old server: even during a rebalance, every
-     * server keeps at least one of the 4,099 Maglev slots. The chance of exceeding the tolerance by bad luck is below
-     * 1e-10.
-     */
+    /** Adds a third server and rebalances. A few clients may return to an old server by chance, so allow a 5% error. */
     @ParameterizedTest
     @CsvSource({
         "full-nat, maglev, 1000, 7001",

@@ -24,7 +24,7 @@ abstract class RemovedListenerCases {
 
     @ParameterizedTest
     @ValueSource(strings = {"removed", "moved"})
-    void weir_stays_attached_to_an_interface_without_listeners_until_the_last_connection_ends(String change)
+    void open_connections_survive_the_removal_of_their_listener(String change)
             throws Exception {
         String oldConfig = node.config(control.targets(100));
         String newConfig = change.equals("moved")
@@ -52,10 +52,7 @@ abstract class RemovedListenerCases {
         assertThat(weir.attachMode("front")).isEmpty();
     }
 
-    /**
-     * The interface "front" loses both of its listeners while a connection is open. First a restart moves the
-     * connection's listener to "back1". Then a reload removes the other listener.
-     */
+    /** The interface starts with two listeners. A restart moves one away, and a reload removes the other. */
     @Test
     void a_connection_survives_when_its_interface_loses_all_listeners() throws Exception {
         String web = node.config(control.targets(100));

@@ -38,10 +38,7 @@ class ResetBothEndsTest {
             {:name "direct" :mode :dsr :listen {:interfaces ["eth0"] :address "198.51.100.80" :port 8001} :default-target "192.0.2.22:8001"}
             """;
 
-    /**
-     * {@link #PROXIES} and three more proxies, all with an idle timeout of 2 s. The proxy "kept" lets idle connections
-     * time out silently. The others reset them.
-     */
+    /** Proxies that reset a connection after 2 idle seconds, plus one ("kept") that does not. */
     private static final String IDLE_RESET_PROXIES =
             (PROXIES + """
             {:name "across" :mode :full-nat :listen {:address "2001:db8::80" :port 8004} :default-target "192.0.2.21:8001"}
@@ -91,9 +88,8 @@ class ResetBothEndsTest {
         assertThat(console.get(explainPath + 8006).toString())
                 .contains("the target sees")
                 .doesNotContain("reset");
-        // These two connections must survive: "kept" uses a proxy without idle resets, and "active" keeps sending. The
-        // test then opens idle connections, and waits until Weir has reset them. Because "kept" and "active" are older,
-        // a wrong timeout would have hit them by then too.
+        // Weir must leave these two connections alone. The first uses a proxy that never resets, and the second is
+        // never idle.
         try (EchoClient kept = EchoClient.tcp(client, "192.0.2.80", 8006);
                 EchoClient active = EchoClient.tcp(client, "192.0.2.80", 8001)) {
             kept.requestDetails();
@@ -125,16 +121,11 @@ class ResetBothEndsTest {
         Await.until("the server has closed its ends", () -> server.establishedCount() == 0);
     }
 
-    /**
-     * To reset an idle connection, Weir needs its sequence numbers, so it sends a keepalive probe to the client and to
-     * the server. One answer is enough to build both RSTs.
-     *
-     * @param respondingEnd the end that answers the probe; the test drops the other end's packets
-     */
+    /** Weir must reset both client and server, even if only {@code respondingEnd} answers its keepalive probe. */
     @ParameterizedTest
     @CsvSource({"generic, client", "tc, server"})
     @Order(2)
-    void a_packet_trace_shows_the_rsts_sent_to_both_ends_of_an_idle_connection(String xdpMode, String respondingEnd)
+    void a_trace_shows_both_rsts_when_a_connection_times_out(String xdpMode, String respondingEnd)
             throws IOException {
         configure(PROXIES, xdpMode);
         boolean isClient = respondingEnd.equals("client");

@@ -123,7 +123,7 @@ class RestartTest {
      */
     @Test
     @Order(6)
-    void a_target_serves_again_as_soon_as_the_link_or_route_to_it_returns() {
+    void restoring_a_route_brings_its_target_back_immediately() {
         site.balancer().run("ip route delete blackhole " + site.serverV4(5).address());
         Await.until("server 5 answers", () -> control.request(20).containsKey("web5"));
 

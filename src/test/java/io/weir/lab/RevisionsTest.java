@@ -284,7 +284,7 @@ class RevisionsTest {
 
     @Test
     @Order(11)
-    void weir_check_uses_the_stored_revision_and_warns_if_a_file_edit_needs_a_restart() throws IOException {
+    void the_check_command_warns_if_a_change_needs_a_restart() throws IOException {
         Path file = lab.file("lb2.edn");
         String runningConfig = Files.readString(file);
         Files.writeString(file, runningConfig.replace(":max-connections 2000", ":max-connections 3000"));
@@ -305,9 +305,8 @@ class RevisionsTest {
 
     @Test
     @Order(12)
-    void without_configuration_sync_an_api_change_raises_alerts_on_both_nodes() {
-        // Restart lb-1 without configuration sync, so that the API call changes only lb-1. Then lb-1 must report an
-        // unsaved change, and lb-2 must report a configuration mismatch.
+    void both_nodes_warn_when_only_one_is_reconfigured() {
+        // Turn off configuration sync, so that the API call changes only lb-1.
         NODES[1].stop();
         launchNode(1, PROXIES, false).awaitLine(line -> line.contains(" ready: "));
         api(1, "proxies", "{\"name\": \"mail\", \"listen\": {\"port\": 25}, \"default-target\": \"192.0.2.21:25\"}");

@@ -24,10 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestClassOrder;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/**
- * Tests how a running node handles commands, signals and attempts to start a second node. All tests share one node,
- * which runs with {@code --watch}.
- */
+/** Tests how a running node reacts to commands, to signals, and to a second instance. All tests share one node. */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
@@ -185,7 +182,7 @@ class RunningNodeTest {
 
         @Test
         @Order(3)
-        void detach_removes_the_whole_tc_data_path_once_the_host_has_no_vips() {
+        void detach_succeeds_after_the_vips_are_removed() {
             site.balancer()
                     .ip("addr del " + Site.VIP_V4 + "/32 dev front", "addr del " + Site.VIP_V6 + "/128 dev front");
 

@@ -137,7 +137,7 @@ abstract class ScrapeCases {
     /** Relies on the test with {@code @Order(1)}, which has restarted the node with the circuit breaker enabled. */
     @Test
     @Order(2)
-    void the_circuit_breaker_closes_after_trial_connections_to_a_recovered_server_succeed() {
+    void the_circuit_breaker_closes_when_the_server_recovers() {
         control.server(2).setResetsConnections(true);
         try {
             control.requestUntilWeightsAre(100, 0);

@@ -40,13 +40,7 @@ class ServersOnNodesTest {
     private static final Service NAT = new Service(VIP, 83, 9083, ":mode :nat");
     private static final Service DSR = new Service(DSR_VIP, 84, 84, ":mode :dsr");
 
-    /**
-     * A service that translates between IPv4 and IPv6. Each node uses its own address as the NAT source, as in a BGP
-     * setup.
-     *
-     * <p>After a failover from node A to node B, existing connections still use A's address. If their server runs on A,
-     * then A receives packets with its own address as the source, and must accept them.
-     */
+    /** A service that translates between IPv4 and IPv6. Each node uses its own address for source NAT. */
     private static final Service CROSS_FAMILY =
             new Service(VIP, 85, 9085, ":mode :full-nat :cross-family true :source-addresses [\"OWN\"]");
 
@@ -100,7 +94,7 @@ class ServersOnNodesTest {
         connect(client, CROSS_FAMILY);
         connect(client, WITH_PROXY_HEADER);
         Await.until("the backup has replicas of all connections", () -> {
-            assertAllRespond("at first"); // DSR needs 1 s of traffic to establish a UDP flow, so keep sending
+            assertAllRespond("at first"); // keep sending until the UDP flows count as established
             return replicaCount(second) == openConnections.size() || connectionCount(second) > 0;
         });
         assertAllRespond("with shadows");

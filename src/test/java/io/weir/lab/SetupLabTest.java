@@ -47,10 +47,7 @@ class SetupLabTest {
         lab.close();
     }
 
-    /**
-     * The peer has the NAT source address on its eth1, while {@code --peer} names the address of its eth0. So setup
-     * cannot find the conflict just by comparing its arguments.
-     */
+    /** The peer has this address on a second interface, which the command line does not mention. */
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.252", "2001:db8::252"})
     void haproxy_setup_fails_if_the_nat_source_address_is_already_assigned_to_the_peer(String source) {
@@ -61,7 +58,7 @@ class SetupLabTest {
 
     /** The test simulates Weir on the peer by listening on the cluster port, 7946. */
     @Test
-    void migrating_from_haproxy_only_warns_of_an_address_conflict_if_the_peer_already_runs_weir() throws IOException {
+    void an_address_conflict_is_tolerated_if_the_peer_runs_weir() throws IOException {
         try (ServerSocket _ = peer.in(() -> new ServerSocket(7946))) {
             Program.Exit exit = setup(fromOption, "10.0.0.252");
             assertThat(exit.status()).isZero();

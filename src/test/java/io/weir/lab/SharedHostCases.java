@@ -34,10 +34,7 @@ abstract class SharedHostCases {
     /** Reloads the node with this attach mode. */
     abstract void switchMode(XdpMode mode);
 
-    /**
-     * Also checks that Weir leaves a third-party XDP program in place. The test attaches such a program to the
-     * client-side veth, where Weir uses TC by default.
-     */
+    /** Also checks that Weir does not remove another tool's XDP program. */
     @Test
     void two_nodes_on_one_host_run_independently() throws Exception {
         // Start two new nodes in a separate test network. The node that already runs in "site" must keep working.

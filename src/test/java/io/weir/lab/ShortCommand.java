@@ -17,10 +17,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Runs a command in a network namespace and waits for it to exit.
- *
- * <p>The tests run thousands of such commands. With {@link ProcessBuilder}, each would first execute jspawnhelper and
- * nsenter, which use more CPU time than most commands. This class calls posix_spawn(3) from a thread in the namespace.
+ * Runs a command in a network namespace and waits for it. Uses posix_spawn(3), which is much cheaper than {@link
+ * ProcessBuilder} with nsenter.
  */
 final class ShortCommand {
 

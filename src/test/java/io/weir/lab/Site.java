@@ -81,10 +81,7 @@ final class Site implements AutoCloseable {
         }
     }
 
-    /**
-     * Creates a two-arm site. The client is connected to the load balancer's interface {@code assignFrontAddresses}. Each server has
-     * its own interface: {@code back1}, {@code back2} and so on.
-     */
+    /** Creates a network in which each host has its own link to the load balancer. */
     static Site twoArm(int servers, Frames frames) {
         Lab lab = new Lab();
         Host client = lab.host("client");
@@ -114,7 +111,7 @@ final class Site implements AutoCloseable {
                 number -> "fd80:" + number + "::2");
     }
 
-    /** All hosts are on one switch, so the load balancer receives and sends on the same interface ({@code assignFrontAddresses}). */
+    /** Creates a site with all hosts on one switch. The load balancer has a single interface, {@code front}. */
     static Site oneArm(int servers, Frames frames) {
         Lab lab = new Lab();
         Host switchHost = lab.host("switch");

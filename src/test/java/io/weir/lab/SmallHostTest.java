@@ -41,10 +41,7 @@ class SmallHostTest {
         site.close();
     }
 
-    /**
-     * Returns a configuration for testing the heap limit. Each proxy has the same fifty targets. Dummy health checks
-     * (:type :none) are enabled, because Weir budgets more heap for a checked target.
-     */
+    /** Builds a configuration that needs a lot of heap: 50 health-checked targets per proxy. */
     private static String config(Weir weir, int proxies) {
         String targets = IntStream.rangeClosed(1, 50)
                 .mapToObj(port -> "{:ip \"192.0.2.9\" :port " + port + " :weight 1}")

@@ -139,7 +139,7 @@ abstract class SniCases {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void the_load_balancer_host_can_be_the_target_or_the_client_of_an_sni_connection(String vip) throws Exception {
+    void sni_routing_works_for_local_clients_and_local_targets(String vip) throws Exception {
         for (int padding : List.of(0, 3000)) {
             assertThat(sni.respondingServer(vip, clientHello("local.test", padding)))
                     .isEqualTo("local");
@@ -176,7 +176,7 @@ abstract class SniCases {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void a_connection_on_a_reused_client_port_is_listed_with_its_new_sni_route(String vip) throws Exception {
+    void a_reconnecting_client_is_listed_with_its_new_route(String vip) throws Exception {
         assertThat(routeOf(vip, clientHello("Exact.A.test.", 0))).contains("exact.a.test");
         assertThat(routeOf(vip, clientHello("a.test", 0))).isEmpty();
         assertThat(routeOf(vip, clientHello("other.a.test", 16_300))).contains("*.a.test");
@@ -208,9 +208,8 @@ abstract class SniCases {
         List<Host> hosts = List.of(sni.client, sni.server);
         Path defaults =
                 sni.site.lab().write("sysctl.conf", sni.client.run("sysctl net.ipv4.tcp_dsack net.ipv4.tcp_rmem"));
-        // The test checks that Weir translates SACK blocks correctly: the server must count none as invalid. But the
-        // client can cause invalid blocks too, by sending D-SACKs or by dropping data that it has already SACKed. To
-        // rule that out, turn off D-SACK and enlarge the client's receive buffer.
+        // This test expects no invalid SACK blocks. Disable D-SACK and enlarge the receive buffer, or the client would
+        // produce some itself.
         sni.client.run("sysctl -qw net.ipv4.tcp_dsack=0 net.ipv4.tcp_rmem='4096 33554432 33554432'");
         long outOfOrder = sni.client.counter("TcpExtTCPOFOQueue");
         long discardedBefore = sni.server.counter("TcpExtTCPSACKDiscard");

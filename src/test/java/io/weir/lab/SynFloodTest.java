@@ -55,9 +55,8 @@ class SynFloodTest {
             for (EchoClient connection : idle) {
                 repliesBefore.add(connection.requestDetails());
             }
-            // The flood must not evict the idle connections from the flow table. With unchanged weights, an eviction
-            // would go unnoticed, because the connection's next packet would hash to the same target again. So change
-            // the weights first.
+            // Change the weights to make evictions visible. Otherwise an evicted flow would simply hash to the same
+            // target again.
             assertThat(weir.reload(weir.configText(dsrAndNatConfig(site, 1, 99)))
                             .status())
                     .isZero();

@@ -89,10 +89,7 @@ abstract class TargetAddressCases {
         assertThat(weir.attachMode("front")).isEqualToIgnoringCase(mode == XdpMode.AUTO ? "tc" : mode.name());
     }
 
-    /**
-     * Returns the local target addresses that work in this mode. ::1 works only in TC mode: Linux accepts ::1 only on
-     * lo, and XDP cannot redirect packets to lo.
-     */
+    /** The local addresses to test as targets. Only TC mode supports ::1. */
     private static List<String> localTargets(XdpMode mode) {
         return LOCAL_ADDRESSES.stream()
                 .filter(address -> mode == XdpMode.TC || !address.equals("::1"))
@@ -120,7 +117,7 @@ abstract class TargetAddressCases {
     }
 
     @Test
-    void targets_on_this_host_answer_and_see_the_clients_address() throws Exception {
+    void a_target_can_run_on_the_load_balancer_itself() throws Exception {
         for (String address : localTargets(mode)) {
             assertServedBy(address, vip(address), listenPort(address));
             try (EchoClient datagrams = EchoClient.udp(site.client(), vip(address), listenPort(address))) {

@@ -145,8 +145,7 @@ abstract class TraceCases {
                         String.join(" ", weir.commandLine("trace", "--proxy", "first", "-n", "1", "--pcap", "-"))
                                 + " | tshark -r - -T fields -e frame.comment");
         piped.awaitLine(line -> line.contains("tracing"));
-        // Use a fixed client port that no other test uses. The kernel might pick a port that already has a connection
-        // to the same target through another listener, and Weir would then refuse this connection.
+        // Use a fixed client port. A random one could collide with another test's connection.
         InetSocketAddress freeSource = new InetSocketAddress(Site.CLIENT_V4, 27_000);
         site.lab()
                 .autoClose(EchoClient.tcp(site.client(), freeSource, Site.VIP_V4, 91, 10_000))

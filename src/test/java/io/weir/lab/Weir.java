@@ -80,13 +80,7 @@ final class Weir {
         Await.until("the trace has ended", () -> setting("trace_until") == 0);
     }
 
-    /**
-     * Waits until the data path uses the host's current MTUs and routes.
-     *
-     * <p>Weir flushes its next hop cache after each network change. We cannot tell whether it has already done so for
-     * the test's last change. So this method causes a new flush by adding and deleting a dummy route, and waits for
-     * that flush.
-     */
+    /** Makes Weir flush its cached routes and MTUs, and waits until it has done so. */
     void awaitFreshNextHops() {
         long before = setting("generation");
         host.ip("route add blackhole 203.0.113.254", "route del blackhole 203.0.113.254");

@@ -21,7 +21,7 @@ class HeapShareTest {
     }
 
     @Test
-    void a_request_larger_than_the_heap_budget_runs_alone() {
+    void an_oversized_request_takes_the_whole_budget() {
         HeapShare.Lease small = budget.take(1, Duration.ZERO).orElseThrow();
         assertThat(budget.take(Long.MAX_VALUE, Duration.ZERO)).isEmpty();
         small.close();

@@ -25,14 +25,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that copying a record never loses its "hidden" fields. These are fields that a public record stores inside an
- * {@link AnnotatedList}, because adding a record component would break the Java API.
+ * Some records keep extra fields in an {@link AnnotatedList}, for API compatibility. Tests that copies preserve those
+ * fields.
  */
 class HiddenFieldsTest {
 
     /**
-     * For each record class, lists the classes that may call its constructors. All other code must use the {@code with}
-     * methods, because a constructor can lose the extra fields kept in an {@link AnnotatedList}.
+     * Maps each record to the classes that are allowed to call its constructor. Other code must use the {@code with}
+     * methods.
      */
     private static final Map<Class<?>, List<String>> CREATORS = Map.ofEntries(
             Map.entry(Proxy.class, List.of("ProxyKeys", "Flags")),
@@ -100,7 +100,7 @@ class HiddenFieldsTest {
      * constructor can lose those fields.
      */
     @Test
-    void only_approved_classes_construct_records_that_have_hidden_fields() {
+    void product_code_calls_no_forbidden_record_constructors() {
         assertThat(PRODUCT_CLASSES).extracting(CompiledClass::name).contains(Probe.class.getName());
         assertThat(forbiddenConstructions(PRODUCT_CLASSES))
                 .as("use a with method")
@@ -133,9 +133,9 @@ class HiddenFieldsTest {
                         violation -> assertThat(violation).contains("byReference"));
     }
 
-    /** Fails if a new class stores fields in an {@link AnnotatedList}, but has not been added to {@link #CREATORS}. */
+    /** If this fails, add the new class to {@link #CREATORS}. */
     @Test
-    void every_class_that_uses_an_annotated_list_is_registered_in_this_test() {
+    void only_known_classes_use_AnnotatedList() {
         String list = AnnotatedList.class.getName();
         assertThat(PRODUCT_CLASSES.stream()
                         .filter(type -> type.dependencies().contains(list)
@@ -195,11 +195,7 @@ class HiddenFieldsTest {
                 control);
     }
 
-    /**
-     * Calls a copy method, such as {@code withPort}, with the record's own value: {@code
-     * record.withPort(record.port())}. The test cannot tell which getter belongs to the method. So it tries every
-     * getter of the right type, and returns all the resulting copies.
-     */
+    /** Calls a {@code with} method once for each getter of the matching type, and returns the copies. */
     private static List<Object> copies(Record record, Method method) throws ReflectiveOperationException {
         List<Object> copies = new ArrayList<>();
         for (Method accessor : record.getClass().getDeclaredMethods()) {

@@ -90,7 +90,7 @@ final class PackageFormatsTest {
     }
 
     @Test
-    void the_file_list_in_the_tarball_names_all_files_except_the_configuration() throws Exception {
+    void the_tarball_contains_a_list_of_its_program_files() throws Exception {
         assertThat(bash(
                         "tar -xOzf \"$1\" \"$2\"/usr/lib/weir/tarball-files",
                         firstBuild.resolve(TARBALL),

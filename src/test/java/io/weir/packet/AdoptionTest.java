@@ -35,9 +35,7 @@ class AdoptionTest extends PacketNamespaceTest {
     @EnumSource(Family.class)
     void a_migrated_udp_flow_can_move_away_from_an_unavailable_target(Family family) {
         run(family, script -> {
-            // A migration can leave a UDP flow's timestamp at 0. In the weeks before the jiffies clock wraps around, 0
-            // looks like a time in the future. Simulate this with a future timestamp. The flow must still switch to
-            // another target when its own becomes unavailable.
+            // A migrated flow's timestamp can appear to be in the future. That must not pin the flow to its target.
             long futureTimestamp = script.path().tables().now() + 100L * Setup.HZ;
             assertThat(adopt(
                             script,
@@ -53,13 +51,10 @@ class AdoptionTest extends PacketNamespaceTest {
         });
     }
 
-    /**
-     * Also checks that this rule is temporary: five seconds after a flow has ended, an upgrade can again copy a flow
-     * with the same addresses and ports.
-     */
+    /** Copying the flow would revive a closed connection. A later connection from the same port is still copied. */
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_upgrade_does_not_copy_a_flow_that_has_just_ended_in_the_new_table(Family family) {
+    void an_upgrade_does_not_revive_a_deleted_flow(Family family) {
         run(family, script -> {
             script.handshake();
             script.path().tables().end(script.key(CLIENT, VIP, TCP));
@@ -75,7 +70,7 @@ class AdoptionTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_migrated_half_open_connection_completes_but_reports_no_handshake_time(Family family) {
+    void a_handshake_can_complete_across_an_upgrade(Family family) {
         run(family, script -> {
             script.configure(Setup::withEvents);
             assertThat(adopt(script, TCP, State.SYN_SENT, command -> {})).isEqualTo(FlowCommandAbi.ORDER_DONE);
@@ -91,7 +86,7 @@ class AdoptionTest extends PacketNamespaceTest {
     }
 
     @Test
-    void migration_keeps_the_newer_of_two_sni_connections_from_the_same_client_port() {
+    void migration_keeps_the_newer_of_two_conflicting_connections() {
         run(Family.V4, script -> {
             assertThat(adopt(script, TCP, State.ESTABLISHED, spliced(1, Setup.HZ / 4)))
                     .isEqualTo(FlowCommandAbi.ORDER_DONE);
@@ -102,7 +97,7 @@ class AdoptionTest extends PacketNamespaceTest {
     }
 
     @Test
-    void an_sni_connection_is_migrated_even_if_an_ended_connection_used_the_same_port() {
+    void a_closed_sni_connection_does_not_block_its_successor() {
         run(Family.V4, script -> {
             assertThat(adopt(script, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
             assertThat(adopt(script, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
@@ -126,7 +121,7 @@ class AdoptionTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_half_open_cross_family_connection_survives_a_migration(Family family) {
+    void a_cross_family_handshake_survives_an_upgrade(Family family) {
         run(family, script -> {
             CrossFamilyConnection connection = CrossFamilyConnection.start(script);
             assertThat(adopt(script, TCP, State.SYN_SENT, crossFamily(script))).isEqualTo(FlowCommandAbi.ORDER_DONE);
@@ -136,7 +131,7 @@ class AdoptionTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void replies_of_per_datagram_flows_are_still_forwarded_after_an_upgrade(Family family) {
+    void per_datagram_flows_survive_an_upgrade(Family family) {
         run(family, script -> {
             List<Role> targets = List.of(TARGET, OTHER_TARGET);
             for (Role target : targets) {

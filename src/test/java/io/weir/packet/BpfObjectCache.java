@@ -60,7 +60,7 @@ final class BpfObjectCache {
                 ring.consume(_ -> {}, Integer.MAX_VALUE);
             }
         } else if ((map.info().flags() & MapInfo.MMAPABLE) != 0
-                && !map.name().equals(MapShape.FLOWS)) { // the flow table has locks and cannot be mapped
+                && !map.name().equals(MapShape.FLOWS)) { // the flow table does not support mmap
             try (MappedArray memory = map.map()) {
                 memory.values(entries).fill((byte) 0);
             }

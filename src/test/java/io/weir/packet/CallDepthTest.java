@@ -18,11 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks that the BPF programs stay well below the verifier's limits of 512 bytes of stack and 8 call frames. The
- * margin allows for new code and other compilers.
- *
- * <p>The calculation follows {@code check_max_stack_depth} of Linux 6.1. It treats every reference to a callback as a
- * call. This overestimates the depth of timer callbacks, which run asynchronously.
+ * Checks that the BPF programs stay well below the verifier's limits: 512 bytes of stack and 8 call frames. Modelled on
+ * {@code check_max_stack_depth} in Linux 6.1.
  */
 class CallDepthTest {
 
@@ -80,10 +77,7 @@ class CallDepthTest {
                 .isEmpty();
     }
 
-    /**
-     * Tests the estimate of BPF stack use on a program that calls static functions, a global function and a callback.
-     * The FILL macro adds a buffer that is easy to miss, because only a BPF helper writes to it.
-     */
+    /** Checks the stack estimator against a small program with known frame sizes. FILL(n) uses n bytes of stack. */
     @Test
     void the_stack_estimate_follows_every_kind_of_call() {
         byte[] object = Clang.compileBpf("""

@@ -36,11 +36,7 @@ public final class ClientHello {
                 MAX_RECORD_BYTES);
     }
 
-    /**
-     * Builds a ClientHello like a browser's. Its extensions are in random order. They include GREASE values (RFC 8701),
-     * a key share of the given size, and an Encrypted Client Hello (ECH). The ECH payload is a decoy: it looks like a
-     * server name extension for a different SNI route.
-     */
+    /** Builds a browser-like ClientHello with shuffled extensions. One extension contains a decoy server name. */
     static byte[] ofBrowser(String name, int keyShareBytes, Random random) {
         List<byte[]> extensions = new ArrayList<>(List.of(
                 extension(0x0a0a + 0x1010 * random.nextInt(8), new byte[0]),

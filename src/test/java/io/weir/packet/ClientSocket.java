@@ -70,10 +70,7 @@ record ClientSocket(PacketScript script, Mode mode) {
         }
     }
 
-    /**
-     * Asserts that the flow table has {@code count} records in state PER_DATAGRAM, and no half-open or established
-     * flow. With direct server return, no records are expected.
-     */
+    /** Checks the number of per-datagram flows. Direct server return keeps no state, so it expects 0. */
     void assertRecordCount(int count) {
         DataPathTables tables = script.path().tables();
         assertThat(tables.count(State.PER_DATAGRAM)).isEqualTo(mode == Mode.DIRECT ? 0 : count);

@@ -101,7 +101,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
     }
 
     @Test
-    void an_idle_flow_is_probed_three_times_after_a_takeover_or_a_fin() {
+    void an_idle_flow_gets_three_probes_after_a_takeover() {
         runReplicating(Family.V4, script -> {
             script.handshake(OTHER_CLIENT, VIP, TARGET);
             receivePeerReport(script, peerFlow(script), 0);
@@ -115,7 +115,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_replicated_flow_is_taken_over_and_probed_if_its_client_has_already_closed(Family family) {
+    void a_replica_is_probed_if_its_client_has_closed(Family family) {
         for (int closeFlags : new int[] {RST, FIN | ACK}) {
             runReplicating(family, script -> {
                 script.path()
@@ -145,7 +145,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
     }
 
     @Test
-    void a_locally_opened_flow_gets_keepalive_probes_only_on_request() {
+    void a_local_flow_is_probed_only_on_request() {
         runReplicating(Family.V4, script -> {
             script.handshake();
             assertThat(probesAfterIdle(script)).isZero();
@@ -206,11 +206,11 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
     }
 
     @Test
-    void a_fin_reported_by_a_peer_is_recorded_even_after_this_node_has_taken_over_the_dsr_flow() {
+    void a_peer_can_report_a_dsr_fin_after_failover() {
         runReplicating(Family.V4, script -> {
             takeOverDsrFlow(script);
 
-            // The node must ignore these FINs. The reported flow is too old to be the current connection.
+            // This report is about an older connection, so its FINs must be ignored.
             receivePeerReport(script, dsrFlow(script, PeerFlows.AGE.plusSeconds(60)), CLIENT_FIN | TARGET_FIN);
             assertFlow(script, State.ESTABLISHED, 0);
 
@@ -221,7 +221,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_half_closed_full_nat_flow_closes_when_a_peer_reports_the_second_fin(Family family) {
+    void a_full_nat_flow_closes_when_a_peer_reports_the_last_fin(Family family) {
         // This node takes the flow over after the client's FIN. Then the peer reports the target's FIN.
         runReplicating(family, script -> {
             FlowRecord flow = takeOverFullNatFlow(script, CLIENT_FIN);
@@ -234,7 +234,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_stale_report_from_a_peer_does_not_reopen_a_closing_full_nat_flow(Family family) {
+    void a_closing_flow_ignores_outdated_updates_from_peers(Family family) {
         runReplicating(family, script -> {
             FlowRecord flow = takeOverFullNatFlow(script, CLIENT_FIN | TARGET_FIN);
 

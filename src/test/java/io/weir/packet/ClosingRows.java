@@ -315,7 +315,7 @@ final class ClosingRows {
                 }));
     }
 
-    /** A target's packet that acknowledges the client's FIN and the three data bytes sent with it. */
+    /** Builds the target's ACK of the client's FIN. That FIN carries three bytes of data. */
     private static Packet ackOfClientFin(PacketScript script, int flags) {
         return script.tcp(TARGET, CLIENT, flags, PacketScript.TARGET_ISN + 1, PacketScript.CLIENT_ISN + 5);
     }

@@ -99,7 +99,7 @@ class CompletenessTest {
     }
 
     @Test
-    void test_cases_expect_only_reason_codes_that_can_occur_with_their_hook_and_address_family() {
+    void no_test_case_expects_an_impossible_reason_code() {
         List<String> impossibleReasons = new ArrayList<>();
         for (Row row : Rows.all()) {
             for (Reason reason : row.reasons()) {

@@ -19,10 +19,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A test connection from an IPv4 client to an IPv6 target, or the reverse. The expected packets are built from scratch
- * according to RFC 7915, so their checksums are computed independently of the input packets.
+ * A test connection translated between IPv4 and IPv6 (RFC 7915).
  *
- * @param source the host whose address the target sees
+ * @param source the source address that the target sees
  */
 record CrossFamilyConnection(PacketScript script, int clientPort, Role target, Role source, int sourcePort) {
 

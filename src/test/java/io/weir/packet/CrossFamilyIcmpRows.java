@@ -24,10 +24,7 @@ import java.util.stream.IntStream;
  */
 final class CrossFamilyIcmpRows {
 
-    /**
-     * A translated ICMP error quotes at most this many bytes after the original packet's IP header. The limit keeps an
-     * IPv4 error within 576 bytes.
-     */
+    /** The longest quoted payload that fits in a 576-byte ICMP error. */
     private static final int MAX_QUOTED_BYTES = 528;
 
     private static final int INTERNETWORK_CONTROL = 0xc0;
@@ -41,10 +38,7 @@ final class CrossFamilyIcmpRows {
         0, 1, 4, 4, NONE, NONE, NONE, NONE, 7, 6, NONE, NONE, 8, 8, 8, 8, 24, 24, 24, 24, NONE
     };
 
-    /**
-     * Translates the pointer of an ICMPv6 "parameter problem" error to an offset in the IPv4 header (RFC 7915 figure
-     * 6). Covers only the first 8 bytes of the IPv6 header, which precede the addresses.
-     */
+    /** Maps byte offsets in the IPv6 header to offsets in the IPv4 header (RFC 7915 figure 6). */
     private static final int[] POINTERS_TO_V4 = {0, 1, NONE, NONE, 2, 2, 9, 8};
 
     /** An ICMP header. {@code rest} is its second 32-bit word, which holds an MTU or a pointer. */

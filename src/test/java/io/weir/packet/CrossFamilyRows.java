@@ -179,10 +179,7 @@ final class CrossFamilyRows {
                         .counting(Reason.UNTRANSLATABLE));
     }
 
-    /**
-     * Returns a different address. For IPv6, the result has the same hash as the original: flow records hash an address
-     * by XORing its 32-bit words, and this method just swaps two of them.
-     */
+    /** Returns a different address. For IPv6, its hash is the same. */
     private static IpAddress withSwappedWords(IpAddress address) {
         return address.family() == Family.V4
                 ? new IpAddress(Family.V4, 0, address.low() + 100)

@@ -93,11 +93,7 @@ public final class DataPath implements AutoCloseable {
         }
     }
 
-    /**
-     * Changes the connection limit without reloading the BPF programs. Takes effect at the next {@link #install}.
-     *
-     * @param limit the new limit; at most the tables' capacity, which is max(initial limit, {@link Row#DEFAULT_CAPACITY})
-     */
+    /** Sets the connection limit for the next {@link #install}. The limit must not exceed the flow table's capacity. */
     public void setConnectionLimit(int limit) {
         if (limit != connectionLimit) {
             connectionLimit = limit;
@@ -126,10 +122,7 @@ public final class DataPath implements AutoCloseable {
         }
     }
 
-    /**
-     * Runs the steps with an extra IP address on this host. To simulate a stopped control plane, the address is not
-     * written to the BPF maps.
-     */
+    /** Temporarily adds an IP address to this host without telling Weir, as if the daemon were stopped. */
     void withLocalAddress(IpAddress address, Runnable steps) {
         namespace.shell("ip route add local " + address + " dev lo table local");
         try {
@@ -207,8 +200,9 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
-     * Runs a hook's BPF program on a frame that arrives on the interface {@code side}. At the egress hook, the outgoing
-     * interface is always the client-facing one.
+     * Sends one frame through the data path.
+     *
+     * @param side the interface that receives the frame
      */
     public Outcome run(Hook hook, Side side, byte[] frame) {
         return run(hook, side, frame, 0);
@@ -251,10 +245,7 @@ public final class DataPath implements AutoCloseable {
         return process(Hook.INGRESS, side, frame, gsoSize);
     }
 
-    /**
-     * Turns off the simulation of NIC checksum offload (CHECKSUM_COMPLETE). Tests that resize packets need this: a
-     * resize leaves the offloaded checksum stale, which makes BPF_PROG_TEST_RUN fail.
-     */
+    /** Turns off simulated checksum offload. Tests that resize packets must do this, or BPF_PROG_TEST_RUN fails. */
     public void disableChecksumOffload(boolean disabled) {
         runner.disableChecksumOffload(disabled);
     }

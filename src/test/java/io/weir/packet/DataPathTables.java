@@ -42,10 +42,7 @@ public final class DataPathTables implements AutoCloseable {
             char weir_license[] SEC("license") = "GPL";
             """);
 
-    /**
-     * The minimum number of flow table buckets to read. When a bucket is full, flows overflow into neighbouring
-     * buckets. So they can end up in any of the first 16, even if a test configures fewer buckets.
-     */
+    /** Always read at least this many buckets, because flows can overflow past the configured count. */
     private static final int MIN_BUCKETS = 16;
 
     private static final int SLOT_BITS = 5;
@@ -71,10 +68,7 @@ public final class DataPathTables implements AutoCloseable {
         bucketCount = count;
     }
 
-    /**
-     * Empties the map of per-flow packet and byte totals. Then fills the map with dummy keys, until only {@code flows}
-     * entries are free.
-     */
+    /** Fills the TOTALS map with dummy entries, leaving room for only this many flows. */
     void limitTotals(int flows) {
         BpfMap map = map(MapShape.TOTALS);
         deleteAll(map);
@@ -178,16 +172,13 @@ public final class DataPathTables implements AutoCloseable {
         backdate(FlowAbi.Flow.CREATED, flow, jiffies);
         if (record.getInt(FlowAbi.Flow.PROTOCOL) == Transport.UDP
                 && !TablesDecoder.isHalfOpen(record.getInt(FlowAbi.Flow.STATE))) {
-            // A UDP flow reuses the ACKNOWLEDGMENT field to store when its target's availability was last checked.
+            // For UDP, this field is a timestamp too.
             backdate(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies);
         }
         backdate(FlowAbi.Flow.HOP_CHECKED, flow, jiffies / HOP_TICK_JIFFIES);
     }
 
-    /**
-     * Runs a task with flow expiry paused. The task reads whole buckets of the flow table and writes them back, which
-     * could otherwise revive a flow that has just expired.
-     */
+    /** Lets a task edit the flow table safely, by pausing the expiry timer. */
     private void withExpiryPaused(Runnable task) {
         try (Arena arena = Arena.ofConfined();
                 MappedArray settings = map(MapShape.SETTINGS).map()) {

@@ -29,7 +29,7 @@ class DeletedFlowsTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void after_a_flow_is_deleted_a_segment_from_the_client_resets_both_ends(Family family) {
+    void both_ends_of_a_deleted_connection_get_an_rst(Family family) {
         run(family, script -> {
             script.handshake();
             delete(script);
@@ -56,7 +56,7 @@ class DeletedFlowsTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_direct_connection_to_a_target_may_reuse_the_client_port_of_a_deleted_flow(Family family) {
+    void a_deleted_flow_does_not_block_direct_connections(Family family) {
         run(family, script -> {
             script.handshake();
             delete(script);
@@ -93,7 +93,7 @@ class DeletedFlowsTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_deleted_full_nat_flow_is_reset_at_both_ends_when_the_target_sends_a_packet(Family family) {
+    void a_deleted_full_nat_flow_is_reset_at_both_ends(Family family) {
         run(family, script -> {
             script.setModes(FullNatRows.FULL_NAT);
             SnatConnection connection = SnatConnection.defaults(script).connect();
@@ -119,7 +119,7 @@ class DeletedFlowsTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_late_packet_from_the_target_of_a_deleted_flow_passes_unchanged(Family family) {
+    void a_deleted_flow_stops_intercepting_replies_after_a_timeout(Family family) {
         run(family, script -> {
             script.handshake();
             delete(script);
@@ -146,7 +146,7 @@ class DeletedFlowsTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void each_end_of_a_deleted_cross_family_flow_gets_an_rst_in_its_own_address_family(Family family) {
+    void deleting_a_cross_family_flow_resets_both_ends(Family family) {
         run(family, script -> {
             CrossFamilyConnection connection =
                     CrossFamilyConnection.start(script).connect();
@@ -199,7 +199,7 @@ class DeletedFlowsTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_deleted_connection_is_reset_even_on_a_reused_client_port(Family family) {
+    void deletion_still_works_when_a_client_reuses_its_port(Family family) {
         run(family, script -> {
             script.handshake();
             script.advanceTime(2);
@@ -229,7 +229,7 @@ class DeletedFlowsTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_full_table_evicts_the_leftover_records_of_manually_deleted_flows(Family family) {
+    void a_full_table_evicts_deleted_flows(Family family) {
         run(family, script -> {
             script.handshake();
             script.path().tables().end(script.key(CLIENT, VIP, TCP));

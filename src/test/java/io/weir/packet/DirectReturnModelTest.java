@@ -26,10 +26,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Tests direct server return with random packet sequences. A model predicts each output frame. During the test, targets
- * and tunnels change, and forged SYNs evict flows. The small flow table holds both local and replicated flows.
- */
+/** Sends random packets through direct server return, and compares the output with a model. */
 @KernelTest
 class DirectReturnModelTest extends PacketNamespaceTest {
 

@@ -156,7 +156,7 @@ final class DirectReturnRows {
                         }),
                 row(variant, "unverified connections get half of the table, and leave the rest to other modes", dsr -> {
                             PacketScript script = dsr.script();
-                            // Make the flow table count as nearly full once it holds three flows.
+                            // Treat the table as nearly full at three flows.
                             script.configure(setup -> setup.withHighWatermark(3));
                             dsr.connect(CLIENT, TARGET);
                             dsr.connect(OTHER_CLIENT, TARGET);

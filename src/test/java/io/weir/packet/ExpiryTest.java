@@ -136,7 +136,7 @@ class ExpiryTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_past_its_idle_timeout_is_removed_when_its_target_sends_an_rst(Family family) {
+    void an_rst_from_the_target_closes_an_idle_flow(Family family) {
         run(family, script -> {
             script.handshake();
             script.advanceTime(Setup.ESTABLISHED_SECONDS + 1);
@@ -153,7 +153,7 @@ class ExpiryTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void after_a_client_rst_a_flow_counts_as_active_only_until_the_closing_timeout(Family family) {
+    void a_flow_becomes_inactive_soon_after_a_client_rst(Family family) {
         run(family, script -> {
             script.handshake();
             script.sendRequest(script.tcp(CLIENT, VIP, RST));
@@ -175,8 +175,7 @@ class ExpiryTest extends PacketNamespaceTest {
             script.path().objects().startExpiry();
             await(script, () -> script.path().activeFlows(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = script.syn(OTHER_CLIENT, VIP);
-            // This SYN ends no connection. ending(TARGET) accounts for the connection that timed out above, because
-            // each step must list all counter changes since the previous step.
+            // ending(TARGET) refers to the connection that timed out above.
             script.fromClient(syn).ending(TARGET).counting(Count.SYNS).sent(script.forwarded(syn));
             Packet synAck = script.synAck(TARGET, OTHER_CLIENT);
             script.fromTarget(synAck).sent(script.returned(synAck, VIP, OTHER_CLIENT));
@@ -193,7 +192,7 @@ class ExpiryTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void flows_that_the_target_has_reset_expire_early(Family family) {
+    void an_rst_from_the_target_shortens_the_timeout(Family family) {
         // The target resets two flows. One of the clients then reconnects from the same port. Each reset flow must be
         // counted as ended only once.
         run(family, script -> {
@@ -237,8 +236,7 @@ class ExpiryTest extends PacketNamespaceTest {
                 pauseExpiry(script, 0);
                 awaitFullScan(script);
             }
-            // Check that the flow's age has not wrapped around, which would make this old flow look new. Weir counts a
-            // target's RST as a failure only on a flow that is less than a second old. So this RST must not be counted.
+            // The flow must still look old. On a new flow, this RST would be counted as a target failure.
             script.sendReply(script.tcp(TARGET, CLIENT, RST));
         });
     }

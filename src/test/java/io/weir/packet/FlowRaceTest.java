@@ -166,10 +166,9 @@ class FlowRaceTest extends PacketNamespaceTest {
     }
 
     /**
-     * Runs many rounds in which two threads send SYNs into one empty bucket of the flow table.
+     * Races two threads that send SYNs, many times. Returns a histogram of the number of flows created.
      *
-     * @param portOffset the offset between the two threads' client ports; with 0, both send the same SYNs
-     * @return a histogram of the number of half-open flows after each round
+     * @param portOffset 0 to make both threads send the same SYNs
      */
     private static Map<Long, Integer> halfOpenHistogram(Family family, int synsPerThread, int portOffset) {
         Map<Long, Integer> histogram = new TreeMap<>();
@@ -275,7 +274,7 @@ class FlowRaceTest extends PacketNamespaceTest {
         for (int i = 0; i < PACKETS; i += 8) {
             List<PacketCase> cases = connections.get(random.nextInt(connections.size()));
             for (int step = 0; step < 8; step++) {
-                // Send the SYN, SYN-ACK and ACK first, and then random packets of the connection.
+                // Send the handshake (indices 0, 4 and 1), then random packets.
                 int index = step == 0 ? 0 : step == 1 ? 4 : step == 2 ? 1 : random.nextInt(cases.size());
                 PacketCase packetCase = cases.get(index);
                 DataPath.Result result = path.process(Hook.XDP, packetCase.side, packetCase.frame, 0);

@@ -25,7 +25,7 @@ import io.weir.stats.Reason;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** Test cases for sending packets, including packets that the data path cannot send by itself. */
+/** Test cases for forwarding packets, either directly or through the kernel's stack. */
 final class ForwardRows {
 
     private static final byte[] ROUTER_ALERT = {(byte) 0x94, 4, 0, 0};
@@ -272,13 +272,7 @@ final class ForwardRows {
         return packet.with(Mac.NONE, Mac.NONE).withTtl(packet.ttl() - 1);
     }
 
-    /**
-     * Returns a test case for packets that the data path must pass to the kernel's stack.
-     *
-     * <p>The data path must apply NAT to the client's packet before passing it on. It must pass the target's reply
-     * unchanged. A translated reply would have the VIP as its source, and the kernel drops incoming packets whose
-     * source is a local address.
-     */
+    /** A test case for packets that are passed to the kernel. Requests are translated first, but replies are not. */
     private static Row passedToStackRow(String description, Reason reason, UnaryOperator<Packet> change) {
         return Row.of(description, script -> {
                     script.handshake();

@@ -20,10 +20,7 @@ import java.util.stream.Stream;
 /** Test cases for fragmenting an IPv4 packet that is too large for its next hop and has no DF flag (RFC 791). */
 final class FragmentationRows {
 
-    /**
-     * The payload size of a fragment sent to LOW_MTU_TARGET. The MTU of 1,400 leaves 1,380 bytes after the IPv4 header.
-     * That number is rounded down to a multiple of 8.
-     */
+    /** 1,400 (MTU) minus 20 (IPv4 header), rounded down to a multiple of 8. */
     static final int SMALL_MTU_FRAGMENT_BYTES = 1376;
 
     /** The payload size of an IPv6 fragment: the minimum MTU, less the IPv6 header and the fragment header. */
@@ -257,10 +254,9 @@ final class FragmentationRows {
     }
 
     /**
-     * Sends {@code packet}, and expects Weir to translate and fragment it.
+     * Checks that Weir translates and fragments a packet.
      *
-     * @param datagram the packet from which the expected fragments are built. It equals {@code packet}, unless Weir
-     *     must add a UDP checksum
+     * @param datagram the same packet, with its UDP checksum filled in
      */
     private static void assertFragmented(End end, Packet packet, Packet datagram) {
         List<Packet> fragments = datagram.fragments(IPV6_FRAGMENT_BYTES);
@@ -274,10 +270,8 @@ final class FragmentationRows {
     }
 
     /**
-     * Sends an oversized packet, and calls {@code check} for each of the expected fragments.
-     *
-     * <p>In production, the data path reinjects the packet at ingress once per fragment. That does not work under
-     * BPF_PROG_TEST_RUN, so this method runs the program once per fragment and preserves skb->cb between the runs.
+     * Checks each fragment of an oversized packet. The BPF program produces one fragment per run, so this method runs
+     * it repeatedly.
      */
     static void sendOversized(
             PacketScript script, Side side, Packet packet, int fragmentCount, ObjIntConsumer<Step> check) {

@@ -179,8 +179,7 @@ final class FullNatRows {
                             SnatConnection.defaults(script).withClient(TARGET).fromPort(40_000);
                     selfConnection.sendSyn();
                     Packet synAck = selfConnection.reply(script.synAck(TARGET, TARGET));
-                    // Correct the expected counters, so that this SYN-ACK counts as a reply. The test helper mistakes
-                    // it for a request, because the client and the target have the same address here.
+                    // The test helper mistakes this reply for a request, so correct the expected counters.
                     int bytes = synAck.ipBytes().length;
                     script.fromTarget(synAck)
                             .counting(TARGET, Count.PACKETS_FORWARD, -1)

@@ -20,18 +20,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests a race in which two CPUs process copies of the same SYN-ACK and ACK. The code at risk is the XDP fast path,
- * which reads flow records without a lock. So one CPU always runs the XDP program, and the other runs either XDP or TC.
+ * XDP reads flow records without locking. To expose races, this test sends duplicate handshake packets from two
+ * threads.
  */
 @KernelTest
 class HandshakeRaceTest extends PacketNamespaceTest {
 
     private static final int ROUNDS = 400;
 
-    /**
-     * The number of flows, each with its own client port. The test's flow table has a single bucket. All flows must fit
-     * in it as IPv6 records, with room to spare for one duplicate that the racing threads may create.
-     */
+    /** The number of client ports. Small enough that all flows fit in one hash bucket. */
     private static final int PORTS = 7;
 
     private static final Duration TIMEOUT = Duration.ofMillis(1);

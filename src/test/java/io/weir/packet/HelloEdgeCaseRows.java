@@ -101,8 +101,7 @@ final class HelloEdgeCaseRows {
                             connection.acknowledgeReplay();
                         },
                         CONNECTION_UNKNOWN),
-                // The kernel stores the outermost VLAN tag in the packet's metadata, so that tag is missing from the
-                // output of BPF_PROG_TEST_RUN.
+                // BPF_PROG_TEST_RUN strips the outer VLAN tag, so the expected output omits it.
                 SniFixture.row("generated packets carry the client's VLAN tag", (script, connection) -> {
                     connection.requestCookie(connection.syn().tagged(7));
                     connection.expectSynToTarget(connection.hello().tagged(7), Outcome.ROUTED);

@@ -87,8 +87,7 @@ abstract class HelloFloodCases extends HelloFixture {
             SniConnection connecting = partial.next();
             SniConnection retransmitting = connecting.next();
             int end = partial.stream.length;
-            // Evict one connection at a time. The data path remembers evicted connections in a small hash table, where
-            // a second eviction could overwrite the entry of the first.
+            // Test one eviction at a time, because the data path may remember only the latest.
             openAndEvict(partial, 50, () -> {});
             script.fromClient(partial.dataSegment(50, end)).replied(Reason.CONNECTION_UNKNOWN, partial.reset());
 

@@ -65,10 +65,7 @@ final class HelloModel {
     }
 
     /**
-     * Whether the model allows the data path to connect to a target now.
-     *
-     * <p>The data path can sometimes tell from an incomplete ClientHello that no SNI route will match. The model does
-     * not predict when. So if no route matches, it allows connecting at any time after the client's first byte.
+     * Whether Weir may connect to a target now. If no SNI route will match, it need not wait for the whole ClientHello.
      */
     boolean mayConnect() {
         return mustConnect() || (contiguousBytes() > 0 && SniFixture.targetOf(stream) == OTHER_TARGET);

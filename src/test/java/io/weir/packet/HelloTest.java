@@ -170,8 +170,7 @@ class HelloTest extends HelloFloodCases {
                 } else if (random.nextBoolean()) {
                     connection.retransmitFromTarget();
                 } else {
-                    // Pause for a multiple of 0.35 s, so that the clock never stops right at one of Weir's timeouts.
-                    // There, a tiny timing difference could change the test's result.
+                    // Multiples of 0.35 s avoid landing exactly on a timeout.
                     double seconds = 0.35 * (1 << random.nextInt(6));
                     if (seconds < secondsLeft) {
                         secondsLeft -= seconds;

@@ -5,10 +5,7 @@ public enum Hook {
     /** The XDP hook. After XDP_PASS, a packet continues to TC ingress ({@link #INGRESS}). */
     XDP(2, 1),
     INGRESS(-1, 2),
-    /**
-     * The TC egress hook, which sees replies from this host's network stack. Tests of this hook still inject client
-     * packets at TC ingress.
-     */
+    /** Replies enter at TC egress, while requests still enter at TC ingress. */
     EGRESS(-1, 2);
 
     private static final int XDP_TX = 3;

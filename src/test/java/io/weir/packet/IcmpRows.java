@@ -251,10 +251,8 @@ final class IcmpRows {
     }
 
     /**
-     * Sends an ICMP error from the target-side network, and expects it to reach the client.
-     *
-     * @param translated the packet that the error quotes when it enters the data path
-     * @param original the packet that the error must quote when it reaches the client
+     * Sends an ICMP error about the packet {@code translated}. Expects the client to receive an error about the packet
+     * {@code original}.
      */
     static void assertErrorReachesClient(
             PacketScript script, Role sender, Packet translated, Packet original, int quotedBytes) {
@@ -269,10 +267,8 @@ final class IcmpRows {
     }
 
     /**
-     * Sends an ICMP error from the client-side network, and expects it to reach the target.
-     *
-     * @param translated the packet that the error quotes when it enters the data path
-     * @param original the packet that the error must quote when it reaches the target
+     * Sends an ICMP error that quotes {@code translated}. The target must receive an error that quotes {@code
+     * original}.
      */
     static void assertErrorReachesTarget(
             PacketScript script, Role sender, Packet translated, Packet original, int quotedBytes) {

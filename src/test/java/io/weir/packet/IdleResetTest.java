@@ -43,10 +43,7 @@ class IdleResetTest extends PacketNamespaceTest {
 
     private static final int TIMEOUT_SECONDS = 50;
 
-    /**
-     * The idle time in seconds after which a connection is reset. The data path adds one second to the timeout, because
-     * it updates a flow's last-seen time at most once per second.
-     */
+    /** Just past the timeout plus the data path's 1 s margin. */
     private static final double RESET_AFTER_SECONDS = TIMEOUT_SECONDS + 1.1;
 
     private static final int TIMED_OUT_FLAGS = FlowAbi.FLOW_DELETED | FlowAbi.FLOW_TIMED_OUT;
@@ -134,7 +131,7 @@ class IdleResetTest extends PacketNamespaceTest {
     }
 
     @Test
-    void the_idle_timeout_resets_half_closed_connections_but_skips_those_already_reset() {
+    void an_idle_half_closed_connection_is_reset() {
         run(Family.V4, script -> {
             script.configure(Setup::withEvents);
             script.setPooling(resetOnIdle(TIMEOUT_SECONDS));
@@ -150,7 +147,7 @@ class IdleResetTest extends PacketNamespaceTest {
     }
 
     @Test
-    void resetting_an_idle_connection_lets_a_full_target_accept_a_new_one() {
+    void resetting_an_idle_connection_frees_its_slot() {
         run(Family.V4, script -> {
             script.setPooling(resetOnIdle(TIMEOUT_SECONDS).withLimits(Map.of(TARGET, 1)));
             script.configure(setup -> Pooling.withRotation(setup, TARGET));

@@ -72,11 +72,10 @@ final class LateReplicaRows {
     }
 
     /**
-     * Returns two test cases in which a node gets a mid-stream packet of an unknown connection. A standalone node
-     * answers with an RST. A node with a peer drops the packet silently, because the connection's replica may still be
-     * on its way from the peer.
+     * Test cases for a packet of an unknown connection. A standalone node sends an RST, but a cluster node drops the
+     * packet.
      *
-     * @param configure sets up a listener that accepts a connection only if it has seen the SYN
+     * @param configure sets up the listener
      */
     private static List<Row> withAndWithoutPeer(String listener, Consumer<PacketScript> configure) {
         return List.of(
@@ -129,11 +128,9 @@ final class LateReplicaRows {
     }
 
     /**
-     * Enables replication, and fills the map "failure_marks" with dummy entries. The data path needs an entry in this
-     * map for each connection that waits for a peer's replica.
+     * Enables replication.
      *
-     * @param ageSeconds the age of the dummy entries, which expire after 1 s. At age 0, the map is full. At age 2,
-     *     it is effectively empty
+     * @param ageSeconds 0 to simulate a full "failure_marks" map, or 2 to simulate an empty one
      */
     private static void enableReplication(PacketScript script, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(script.path().objects().map(MapShape.SETTINGS))) {

@@ -24,13 +24,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The forwarding settings for all listeners of a test, such as full NAT. They override the settings that {@link
- * SetupWriter} wrote to the BPF maps.
+ * The forwarding mode of all listeners in a test.
  *
  * @param flags the bits of {@code enum service_flag}
  * @param sources the NAT source addresses
- * @param portCount the number of NAT source ports, starting at {@link #FIRST_PORT}
- * @param vips the VIP to use as the NAT source address when translating between IPv4 and IPv6; may be empty
+ * @param portCount the number of NAT source ports
+ * @param vips the source addresses for IPv4/IPv6 translation
  */
 public record Modes(
         int flags, List<Role> sources, int portCount, int shareIndex, int shareCount, int guePort, List<Role> vips) {
@@ -89,8 +88,7 @@ public record Modes(
                             NodeAbi.Settings.ROUTE_INTERFACE,
                             namespace.index(Side.LOW_MTU))
                     .forEach((field, value) -> settings.writeInt(0, field.offset(), value));
-            // NO_VIPS is a filter that lets the data path skip packets that are not addressed to a VIP. It would also
-            // skip the replies to this test's NAT source addresses. Disable the filter by clearing all its bits.
+            // Disable the VIP filter, or replies to the NAT source addresses would be ignored.
             for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
                 settings.writeInt(0, NodeAbi.Settings.NO_VIPS.offset() + 4L * word, 0);
             }

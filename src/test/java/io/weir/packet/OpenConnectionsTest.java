@@ -61,7 +61,7 @@ class OpenConnectionsTest extends PacketNamespaceTest {
     }
 
     @Test
-    void a_connection_counts_as_open_again_if_traffic_continues_after_a_client_rst() {
+    void traffic_after_a_client_rst_reopens_the_connection() {
         run(Family.V4, script -> {
             script.handshake();
             script.sendRequest(script.tcp(CLIENT, VIP, RST));
@@ -114,7 +114,7 @@ class OpenConnectionsTest extends PacketNamespaceTest {
      */
     @ParameterizedTest
     @EnumSource(names = {"XDP", "INGRESS"})
-    void proxies_that_share_a_target_count_connections_and_traffic_separately(Hook hook) {
+    void each_proxy_has_its_own_traffic_counters(Hook hook) {
         List<Role> clients = List.of(CLIENT, OTHER_CLIENT, FAR_CLIENT);
         List<Role> vips = List.of(VIP, OTHER_VIP, NON_VIP);
         run(Family.V4, hook, Row.DEFAULT_CAPACITY, script -> {
@@ -150,7 +150,7 @@ class OpenConnectionsTest extends PacketNamespaceTest {
      */
     @ParameterizedTest
     @EnumSource(names = {"XDP", "INGRESS"})
-    void proxies_that_share_a_target_count_handshakes_and_errors_separately(Hook hook) {
+    void handshakes_and_errors_are_counted_per_proxy(Hook hook) {
         List<Role> clients = List.of(CLIENT, OTHER_CLIENT, FAR_CLIENT);
         List<Role> vips = List.of(VIP, OTHER_VIP, NON_VIP);
         run(Family.V4, hook, Row.DEFAULT_CAPACITY, script -> {

@@ -131,7 +131,7 @@ public final class PacketScript {
         return tcp(from, to, SYN | ACK, TARGET_ISN, CLIENT_ISN + 1);
     }
 
-    /** Returns a UDP datagram that is at least as long as a TCP header. XDP leaves shorter datagrams to TC. */
+    /** Returns a UDP datagram that is long enough for XDP to handle. */
     public Packet udp(Role from, Role to) {
         return udp(from, to, 13);
     }
@@ -175,9 +175,7 @@ public final class PacketScript {
     public Step injectAt(Hook entryHook, Side side, byte[] frame, int gsoSize) {
         finish();
         DataPath.Outcome outcome = path.run(entryHook, side, frame, gsoSize);
-        // A TCP checksum of zero has two equivalent forms: XDP writes 0xffff, but the tests expect 0x0000. In SNI
-        // tests, any checksum can happen to be zero, because the packets contain time-based SYN cookies. So convert
-        // 0xffff to 0x0000, to avoid random failures.
+        // SYN cookies make checksums random, so one may be zero. Accept both forms of zero: 0xffff and 0x0000.
         if (usesSni) {
             byte[] normalized = Transport.Tcp.normalizeZeroChecksum(outcome.frame());
             outcome = new DataPath.Outcome(outcome.verdict(), normalized, outcome.changed());
@@ -203,10 +201,7 @@ public final class PacketScript {
         return forwarded(packet, Role.TARGET);
     }
 
-    /**
-     * Returns a target's packet as the data path must output it, with the VIP as its source. The MAC addresses and the
-     * TTL change too, except at TC egress, where the kernel has already routed the packet.
-     */
+    /** Returns a target's reply as the client should receive it. */
     public Packet returned(Packet packet, Role vip, Role client) {
         Packet translated = packet.withSource(vip);
         return hook == Hook.EGRESS ? translated : translated.routed(Side.CLIENTS, client);

@@ -183,7 +183,7 @@ final class PerDatagramFeatureRows {
                             false,
                             true)));
                     script.setModes(Mode.FULL_NAT.modes.withPorts(1000));
-                    // The VIP is outside this target's subnet, so the NAT source is the host's address.
+                    // Pick a target in another subnet, so that NAT uses the host's own address.
                     socket.setPool(ROUND_ROBIN, LOW_MTU_TARGET);
                     Packet datagram = socket.datagram().withDestination(host, VIP.port());
                     byte[] first = script.path()
@@ -191,8 +191,7 @@ final class PerDatagramFeatureRows {
                             .frame();
                     for (int i = 0; i < 4; i++) {
                         script.fromClient(datagram).sentTo(LOW_MTU_TARGET, datagram, first);
-                        // Let time pass, so that the loop tests both the fast and the slow path. A datagram takes the
-                        // slow path once the flow's timestamp is 0.25 s old, which takes two of these pauses.
+                        // Age the flow, so that every other datagram takes the slow path.
                         script.advanceTime(0.2);
                     }
                 }),

@@ -80,8 +80,7 @@ final class PerDatagramRows {
                     List<Role> receivers = new ArrayList<>();
                     for (int i = 0; i < 300; i++) {
                         receivers.add(socket.send(socket.datagram()));
-                        // Let time pass, so that the test covers the slow path as well as the fast path. Every 0.25 s,
-                        // each target's flow record needs a refresh, which sends one datagram through the slow path.
+                        // Age the flows, so that some datagrams take the slow path.
                         socket.script().advanceTime(0.04);
                     }
                     assertThat(Collections.frequency(receivers, OTHER_TARGET)).isBetween(27, 33);
@@ -169,8 +168,7 @@ final class PerDatagramRows {
     }
 
     /**
-     * Test cases for datagrams from different clients. Each case first sends datagrams from CLIENT, to enable the XDP
-     * fast path and to cache the next hops.
+     * Test cases for datagrams from different clients. Each case first sends from CLIENT, to enable the XDP fast path.
      */
     private static List<Row> clients(Mode mode) {
         return List.of(

@@ -22,7 +22,7 @@ class PersistentRetryTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void all_connections_of_a_persistent_client_are_retried_at_the_same_new_target(Family family) {
+    void the_connections_of_a_sticky_client_fail_over_together(Family family) {
         run(family, script -> {
             openToSilentTarget(script);
 
@@ -32,7 +32,7 @@ class PersistentRetryTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(names = {"OTHER_TARGET", "THIRD_TARGET"})
-    void a_syn_retry_goes_to_the_target_in_the_current_persistence_entry(Role newTarget) {
+    void a_retry_uses_the_latest_sticky_target(Role newTarget) {
         run(Family.V4, script -> {
             openToSilentTarget(script);
             PoolRows.setPool(script, options(), newTarget);

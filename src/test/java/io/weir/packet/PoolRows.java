@@ -78,8 +78,7 @@ final class PoolRows {
                     setPool(script, LEAST_CONNECTIONS, TARGET);
                     int idleTarget = Setup.index(TARGET, script.family());
                     for (int position = 0; position < 20; position++) {
-                        // The data path scans a pool's targets in index order, and the idle target's index is fixed. So
-                        // to vary its position in the scan, vary the index at which the pool starts.
+                        // Build a pool that has the idle target at this position.
                         int first = idleTarget - position;
                         List<Integer> slots = IntStream.range(0, 1000)
                                 .mapToObj(slot -> first + slot % 20)

@@ -132,10 +132,7 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
         });
     }
 
-    /**
-     * Clears the load balancing state in the BPF maps before a test switches to the options {@code next}. For {@link
-     * #NONE}, clearing PERSISTENCE and LOADS is enough, because the data path then ignores the other maps.
-     */
+    /** Resets the load balancing state before a test switches to new options. */
     static void clearState(BpfObjects objects, Pooling next) {
         DataPathTables.deleteAll(objects.map(MapShape.PERSISTENCE));
         if (next.equals(NONE)) {

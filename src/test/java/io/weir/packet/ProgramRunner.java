@@ -19,11 +19,7 @@ final class ProgramRunner {
     private static final int SKB_CONTROL_BLOCK = 48;
     private static final int CONTROL_BLOCK_BYTES = 20;
 
-    /**
-     * The flag BPF_F_TEST_SKB_CHECKSUM_COMPLETE (newer kernels only). It simulates a NIC that stores a checksum of the
-     * whole packet in skb->csum. A BPF program that changes the packet must keep skb->csum correct, or the test run
-     * fails with EBADMSG.
-     */
+    /** BPF_F_TEST_SKB_CHECKSUM_COMPLETE: makes the kernel verify skb->csum after a test run. Older kernels lack it. */
     private static final int CHECKSUM_COMPLETE = 4;
 
     /**
@@ -76,10 +72,7 @@ final class ProgramRunner {
         return result;
     }
 
-    /**
-     * Returns the contents of skb->cb after the most recent run of a TC program. To simulate a redirect to ingress,
-     * pass these bytes to the next run, as the kernel would.
-     */
+    /** Returns the last packet's skb->cb. Pass it to the next run to simulate a redirect. */
     byte[] controlBlock() {
         return Arrays.copyOfRange(lastContext, SKB_CONTROL_BLOCK, SKB_CONTROL_BLOCK + CONTROL_BLOCK_BYTES);
     }

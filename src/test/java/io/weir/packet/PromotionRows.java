@@ -23,11 +23,7 @@ import io.weir.stats.Reason;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Test cases for taking over a peer's flow. When the flow's first packet arrives at this node, it must go to the target
- * that the peer chose. This node is set up to choose a different target for new flows, so a test fails if the packet is
- * wrongly treated as a new flow.
- */
+/** Test cases for taking over a peer's flow. The flow must keep the target that the peer chose. */
 final class PromotionRows {
 
     private static final int FIN_TARGET = 2;

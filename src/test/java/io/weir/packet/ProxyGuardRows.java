@@ -26,11 +26,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Test cases for guard probes, which keep clients from bypassing the PROXY header.
- *
- * <p>After a target has closed its socket, a client's packet could open a new connection there without Weir's PROXY
- * header. So if the socket may be closed, the data path does not forward the packet. It sends a guard probe instead: an
- * empty SYN-ACK that tests whether the connection still exists.
+ * Test cases for guard probes. A guard probe is an empty SYN-ACK that checks whether the target still has a connection
+ * open. Without this check, a client could start a new connection that has no PROXY header.
  */
 final class ProxyGuardRows {
 

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** Builds PROXY protocol headers, as an upstream load balancer sends them before a TLS ClientHello. */
+/** Builds PROXY protocol headers. */
 final class ProxyHeader {
 
     private static final String V2_SIGNATURE = "\r\n\r\n\0\r\nQUIT\n";

@@ -77,8 +77,7 @@ final class RejectRows {
                         .counting(Reason.REJECTED),
                 Row.of("the reply to a tagged packet has the same VLAN tags", script -> {
                             rejectAll(script);
-                            // The kernel moves the outermost VLAN tag from the frame to its metadata, which this test
-                            // cannot see. The expected frames therefore lack that tag.
+                            // The kernel strips the outer VLAN tag, so the expected frames omit it.
                             Packet syn = script.syn(CLIENT, VIP);
                             script.fromClient(syn.tagged(7)).rejected(reset(syn, RST | ACK, 0, CLIENT_ISN + 1 + 3));
                             script.fromClient(syn.tagged(7, 8))

@@ -99,7 +99,7 @@ class ReplicaCommandsTest extends ReplicaTakeoverCases {
                     .isEqualTo(PeerFlows.AGE.plusSeconds(3).toSeconds());
             Packet data = script.tcp(CLIENT, VIP, ACK);
             script.fromClient(data).promoting(TARGET).sent(script.forwarded(data));
-            // The packet made this node the flow's owner. No replica is left, so handOver() must do nothing.
+            // This node owns the flow now, so handOver() must do nothing.
             replicas.handOver(OTHER_PEER, PEER, List.of(flow));
             assertThat(replicas.size()).isZero();
         });

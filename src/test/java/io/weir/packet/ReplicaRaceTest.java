@@ -28,8 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests concurrent changes to flows that were replicated from a peer. Two threads send packets, which turn the replicas
- * into local flows. Meanwhile, a third thread adds, removes and takes over the same replicas from user space.
+ * Two threads send packets while a third applies peer updates to the same flows. The flow table must stay consistent.
  */
 @KernelTest
 class ReplicaRaceTest extends PacketNamespaceTest {
@@ -90,10 +89,7 @@ class ReplicaRaceTest extends PacketNamespaceTest {
         }
     }
 
-    /**
-     * Randomly adds, removes and takes over replicas of peers' flows. The replicas get random targets, so some conflict
-     * with older local flows and replace them.
-     */
+    /** Simulates peers that open, close and hand over connections at random. */
     private static void replicate(KernelReplicaTable replicas, Family family, Random random) {
         for (int round = 0; round < ROUNDS; round++) {
             List<FlowRecord> flows = new ArrayList<>();

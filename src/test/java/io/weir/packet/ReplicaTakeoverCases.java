@@ -26,7 +26,7 @@ abstract class ReplicaTakeoverCases extends ReplicasFixture {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_stays_local_if_this_node_saw_its_traffic_more_recently_than_the_peer(Family family) {
+    void the_node_with_the_latest_traffic_keeps_the_flow(Family family) {
         runWithReplicas(family, Row.DEFAULT_CAPACITY, (script, replicas) -> {
             script.handshake();
             FlowRecord flow = flow(script, CLIENT, VIP, TARGET);
@@ -43,7 +43,7 @@ abstract class ReplicaTakeoverCases extends ReplicasFixture {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_from_a_peer_replaces_a_local_flow_only_if_it_is_newer(Family family) {
+    void the_newer_of_two_conflicting_flows_wins(Family family) {
         // The local flow and the peer's flow have the same client address and port, but different targets.
         runWithReplicas(family, Row.DEFAULT_CAPACITY, (script, replicas) -> {
             script.handshake();
@@ -147,7 +147,7 @@ abstract class ReplicaTakeoverCases extends ReplicasFixture {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_taken_over_from_a_peer_no_longer_counts_towards_the_replica_limit(Family family) {
+    void taking_over_a_flow_makes_room_for_another_replica(Family family) {
         runWithReplicas(family, 200, (script, replicas) -> {
             List<FlowRecord> flows = manyFlows(script, 200);
             FlowRecord extra = flow(script, OTHER_CLIENT, VIP, TARGET);

@@ -7,15 +7,11 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * One case ("row") of the table-driven packet tests: a description, and the packets that prove it.
+ * One case of a table-driven packet test.
  *
- * @param description the behavior that the case proves
- * @param families the address families for which the case runs
- * @param hooks the BPF hooks at which the case runs. With {@link Hook#EGRESS}, the client's packets still go through TC
- *     ingress
- * @param reasons the exact set of reason codes that the data path must count at the hook under test
- * @param capacity the capacity of the flow tables
- * @param script the packets and their expected results
+ * @param reasons the exact set of reason codes to expect
+ * @param capacity the size of the flow table
+ * @param script sends the packets and checks the results
  */
 public record Row(
         String description,

@@ -14,22 +14,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A test configuration for the data path's BPF maps.
+ * Everything that a packet test can configure in the data path.
  *
- * @param slots one lookup table per non-empty target group and address family. A table lists targets by
- *     their {@link #index}
- * @param seed the seed of the hash that chooses a target
- * @param events whether flows are reported to user space
- * @param totals whether packets and bytes are counted per flow
- * @param buckets the number of flow table buckets in use
- * @param highWatermark the flow count at which the table is nearly full. New UDP flows then stay half-open
- *     and can be evicted. With this many TCP flows, a flow also expires early after a client's RST
- * @param maxFlows the maximum number of flows, not counting half-open ones
- * @param limits the rate limits for new connections
- * @param withheld the targets that accept no new connections. Omitting a target from {@code slots} does not
- *     withhold it. A target maps to true if its existing UDP flows may continue
- * @param guards the settings that stop clients from bypassing the listeners
- * @param sniRoutes the SNI routes
+ * @param slots the target in each slot of each lookup table
+ * @param seed the hash seed for choosing targets
+ * @param events enables flow events
+ * @param totals enables per-flow counters
+ * @param maxFlows the limit on established flows
+ * @param withheld for each target that is out of service, whether its UDP flows may continue
  */
 public record Setup(
         List<Listener> listeners,
@@ -46,11 +38,7 @@ public record Setup(
         Settings.Guards guards,
         List<SniRoute> sniRoutes) {
 
-    /**
-     * The tick rate that tests give the data path, in jiffies per second. The data path uses it to convert timeouts to
-     * jiffies. The kernel really ticks at least 1,000 times slower, so every timeout takes that much longer. In
-     * practice, a flow times out only if a test ages it explicitly.
-     */
+    /** A fake tick rate, chosen so that flows never time out on their own during a test. */
     public static final int HZ = 1_000_000;
 
     public static final int ESTABLISHED_SECONDS = 300;

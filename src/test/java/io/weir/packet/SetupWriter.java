@@ -37,10 +37,7 @@ import java.util.stream.Stream;
 /** Writes a {@link Setup} into the maps. */
 final class SetupWriter implements AutoCloseable {
 
-    /**
-     * Tests pad each Maglev table to at least this many slots, so that they exercise the BPF map "members". The data
-     * path does not use that map for smaller tables.
-     */
+    /** Maglev tables are padded to this size, so that tests cover the code for large tables. */
     private static final int MIN_SLOTS = 64;
 
     /**
@@ -124,8 +121,7 @@ final class SetupWriter implements AutoCloseable {
         NodeAbi.Settings.SEED.set(settings, Integer.toUnsignedLong(setup.seed()));
         Set<Optional<IpAddress>> addresses =
                 setup.listeners().stream().map(Listener::address).collect(Collectors.toSet());
-        // Keep the previous VIPs in the VIP filter, so that a handshake can finish after its listener is removed. The
-        // data path ignores addresses outside the filter.
+        // Include the previous VIPs, so that their pending handshakes can finish.
         VipFilter filter = VipFilter.of(
                 Stream.concat(addresses.stream(), previousVips.stream()).toList());
         for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
@@ -235,9 +231,7 @@ final class SetupWriter implements AutoCloseable {
             for (Family family : Family.values()) {
                 Slice groupKey = new Slice(group, family);
                 List<Integer> slots = setup.slots().getOrDefault(groupKey, List.of());
-                // The tests should exercise the map "members", which the data path uses only for large Maglev tables.
-                // So enlarge the table by repeating each slot: [A, B] becomes [A, A, B, B]. Every flow still hashes to
-                // the same target.
+                // Enlarge the Maglev table by repeating each slot, so that tests cover the code for large tables.
                 int repeats = slots.isEmpty() ? 0 : Math.ceilDiv(MIN_SLOTS, slots.size());
                 Layout.of("group").field("offset").set(entry, offset);
                 Layout.of("group").field("size").set(entry, slots.size() * repeats);
@@ -348,8 +342,7 @@ final class SetupWriter implements AutoCloseable {
         for (Listener listener : setup.listeners()) {
             for (Protocol protocol : listener.protocols()) {
                 int listenerBit = protocol == Protocol.TCP ? 1 : 2;
-                // A listener with several ports can keep each packet's destination port, so its targets may use the
-                // same ports. Therefore set both flags: PORT_LISTENER_*, and PORT_TARGET_* two bits higher.
+                // With a port range, the targets may use the same ports, so set the target flag too.
                 int portBits = listener.ports().isOnePort() ? listenerBit : listenerBit | listenerBit << 2;
                 for (int port = listener.port(); port <= listener.lastPort(); port++) {
                     bits.merge(port, portBits, (a, b) -> a | b);

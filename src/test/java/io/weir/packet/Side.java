@@ -10,10 +10,7 @@ public enum Side {
     SERVERS("servers0", 1500),
     /** The interface to 10.0.1.0/24, a network with one target. This interface has a smaller MTU than the others. */
     LOW_MTU("narrow0", 1400),
-    /**
-     * The interface to 10.0.2.0/24, a network with one target. Like a VLAN, this interface is stacked on another. It
-     * accepts no redirected XDP frames.
-     */
+    /** The interface to 10.0.2.0/24. XDP cannot redirect frames to it. */
     UNLINKED("unlinked0", 1500),
     /** The interface to 10.0.3.0/24. It has IP forwarding disabled, and the data path is not attached to it. */
     UNATTACHED("quiet0", 1500);

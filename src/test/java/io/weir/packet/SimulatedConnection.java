@@ -116,10 +116,7 @@ final class SimulatedConnection {
         }
     }
 
-    /**
-     * Advances the clock and runs the SNI routing timer. The timer handles all connections, so call this only while no
-     * other connection is waiting for a timeout.
-     */
+    /** Lets time pass and fires any SNI timeouts. Beware that this affects all connections, not just this one. */
     void advanceTime(double seconds) {
         deliverAll(Leg.INJECTED);
         model.advanceTime(seconds);

@@ -99,10 +99,7 @@ record SnatConnection(PacketScript script, Role client, int clientPort, Role vip
                 clientPort, vip.port(), RST, Tcp.parse(challenge).acknowledgment(), 0, new byte[0], new byte[0]));
     }
 
-    /**
-     * Sends a SYN and expects a challenge ACK, which the data path uses to detect spoofed sources. Returns the RST that
-     * a real client would send in reply.
-     */
+    /** Sends a SYN and expects a challenge ACK. Returns the client's response, an RST. */
     Packet expectChallenge() {
         Step step = script.fromClient(syn());
         Tcp challenge = new Tcp(vip.port(), clientPort, ACK, 0, step.acknowledgment(), 0, new byte[0], new byte[0]);

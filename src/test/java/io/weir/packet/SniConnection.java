@@ -100,7 +100,7 @@ final class SniConnection {
         return dataSegment(from, to).withIdentification(0);
     }
 
-    /** Returns the buffered client data as the data path resends it to the target, in segments of the given size. */
+    /** Returns the client's data, split into the segments that the target should receive. */
     List<Packet> replayedSegments(int size) {
         return IntStream.iterate(0, offset -> offset == 0 || offset < stream.length, offset -> offset + size)
                 .mapToObj(offset -> replayedSegment(offset, Math.min(stream.length, offset + size)))
@@ -202,7 +202,7 @@ final class SniConnection {
         step.replied(SYN_ANSWERED, cookieSynAck().frame());
     }
 
-    /** Completes the client's handshake, which the data path answers itself with a SYN cookie. */
+    /** Completes the TCP handshake between the client and Weir. */
     void clientHandshake() {
         requestCookie();
         script.fromClient(dataSegment(0, 0)).dropped(HELLO_TAKEN);
@@ -230,7 +230,7 @@ final class SniConnection {
         expectSynToTarget(script.fromClient(segment).countingHello(outcome));
     }
 
-    /** Completes the client's handshake, and sends the ClientHello in one segment. */
+    /** Connects, sends the ClientHello, and expects a SYN to the target. */
     void expectSynToTarget() {
         clientHandshake();
         expectSynToTarget(hello(), Outcome.ROUTED);
@@ -252,11 +252,9 @@ final class SniConnection {
     }
 
     /**
-     * Expects a packet, such as the target's SYN-ACK, to make the data path send the buffered client data to the
-     * target. The packet itself must not be forwarded.
+     * Asserts that this step sends the client's buffered data to the target.
      *
-     * @param step the result of sending that packet
-     * @param segments the segments that the target must receive
+     * @param segments the expected data
      */
     void expectReplay(Step step, List<Packet> segments) {
         step.injecting(segments).dropped(HELLO_TAKEN);
@@ -323,9 +321,8 @@ final class SniConnection {
     }
 
     /**
-     * Advances the clock, and asserts that the connection's timer fires after {@code seconds}, but not earlier. The
-     * timer generates an empty TCP segment that appears to come from the client. This method passes that segment to the
-     * data path, and returns the result.
+     * Asserts that the connection's timer fires after {@code seconds}. Returns the result of processing the timer's
+     * wake-up packet.
      */
     Step fireTimerAfter(double seconds) {
         Packet wakeup = replayedSegment(stream.length, stream.length);

@@ -52,10 +52,9 @@ final class SniFixture {
     }
 
     /**
-     * Creates a test case whose proxy has SNI routes. The data path must count the reason codes SYN_ANSWERED and
-     * HELLO_TAKEN, which occur in every SNI handshake.
+     * Creates a test case with SNI routing enabled.
      *
-     * @param extraReasons further reason codes that the data path must count
+     * @param extraReasons additional counters that are expected to increase
      */
     static Row row(String description, BiConsumer<PacketScript, SniConnection> steps, Reason... extraReasons) {
         return Row.of(description, script -> {

@@ -336,8 +336,8 @@ final class SniHandshakeRows {
         byte[] header = ProxyProtocolRows.ProxiedConnection.v2(script).header();
         connection.clientHandshake();
         Step hello = script.fromClient(connection.hello()).countingHello(Outcome.ROUTED);
-        // Weir inserts a PROXY header before the client's data, and lowers the initial sequence number to make room.
-        // Build a second Caller with both changes, to predict the packets that the target sees.
+        // Build the expected packets. Weir prepends a PROXY header, so the sequence numbers start that many bytes
+        // earlier.
         SniConnection shifted =
                 new SniConnection(script).withStream(ClientHello.join(header, connection.stream), TARGET);
         shifted.isn -= header.length;

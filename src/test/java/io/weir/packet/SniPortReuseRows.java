@@ -176,9 +176,8 @@ final class SniPortReuseRows {
     }
 
     /**
-     * Opens a new connection while the target still has an old one on the same ports. The target answers the SYN with a
-     * challenge ACK (RFC 5961 section 4.2). The data path must then reset the old connection and resend the SYN
-     * immediately.
+     * The target still has the previous connection open, so it answers the new SYN with an ACK (RFC 5961). Weir must
+     * send an RST and try again.
      */
     private static void assertReplaces(PacketScript script, SniConnection next, SniConnection previous) {
         next.expectSynToTarget(next.hello(), Outcome.ROUTED);

@@ -157,14 +157,10 @@ final class SniTables {
         });
     }
 
-    /**
-     * When a target declines SACK, Weir stops offering SACK to clients for a day. This method simulates the passing of
-     * that time, by backdating the stored timestamp.
-     */
+    /** Weir remembers for one day that a target lacks SACK. This method fast-forwards that timer. */
     void ageSackByDays(double days) {
         Field sackSeen = HelloAbi.TargetOptions.SACK_SEEN;
-        // The data path computes the jiffies per day in 32 bits. That overflows in tests, whose clock runs at a million
-        // jiffies per second. Overflow in the same way here, so that both agree on the length of a day.
+        // This overflows on purpose, to match the data path's 32-bit arithmetic.
         long jiffiesPerDay = Integer.toUnsignedLong((int) (86_400L * Setup.HZ));
         BpfMap map = objects.map(MapShape.TARGET_OPTIONS);
         try (Arena arena = Arena.ofConfined()) {

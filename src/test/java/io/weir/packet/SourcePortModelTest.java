@@ -101,8 +101,7 @@ class SourcePortModelTest extends PacketNamespaceTest {
 
         void step(int number) {
             context = "replay with --seed " + seed + ", step " + number;
-            // Switch to new client ports every 100 steps. Flows never expire in this test, so reusing the same ports
-            // would pile up old records in one bucket of the flow table until it is full.
+            // Shift the client ports every 100 steps, so that old flows do not fill up a hash bucket.
             Client client =
                     new Client(CLIENTS.get(random.nextInt(CLIENTS.size())), 1 + number / 100 + random.nextInt(3));
             Connection portOwner = portOwners.get(Modes.FIRST_PORT + random.nextInt(2 * PORTS));
@@ -241,10 +240,7 @@ class SourcePortModelTest extends PacketNamespaceTest {
             }
         }
 
-        /**
-         * Simulates a peer node that replicates a connection with this NAT source port. The replica must be stored,
-         * unless an established connection already uses the port.
-         */
+        /** Adds a peer's connection. Expects success unless an established connection has the same NAT port. */
         void addReplica(Client client, int port) {
             boolean isTaken = portOwners.containsKey(port) && portOwners.get(port).stage == Stage.ESTABLISHED;
             assertThat(path.replicas()
@@ -258,11 +254,9 @@ class SourcePortModelTest extends PacketNamespaceTest {
         }
 
         /**
-         * Advances the clock, so that the ports of connections that were just reset become reusable (stage CLOSED). The
-         * pause is too short for a handshake to time out.
+         * Lets 0.3 s pass, which turns JUST_CLOSED into CLOSED.
          *
-         * <p>Does nothing if a connection is already CLOSED, because repeated pauses could add up to a second since its
-         * RST. A packet would then reopen that connection in the data path, which this test does not model.
+         * <p>Skipped while a CLOSED connection exists, because this test models only the first second after an RST.
          */
         void advanceClock() {
             if (portOwners.values().stream().noneMatch(owner -> owner.stage == Stage.CLOSED)) {

@@ -80,10 +80,7 @@ class SourcePortRaceTest extends PacketNamespaceTest {
         });
     }
 
-    /**
-     * Opens connections. Each round also leaves one handshake incomplete, so that new connections must take NAT source
-     * ports away from half-open flows.
-     */
+    /** Opens connections, leaving some half-open to create a shortage of NAT ports. */
     private long connect(SnatConnection template) {
         Map<Integer, Connection> byPort = new HashMap<>();
         long established = 0;

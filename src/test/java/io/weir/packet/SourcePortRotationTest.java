@@ -43,10 +43,7 @@ class SourcePortRotationTest extends PacketNamespaceTest {
         });
     }
 
-    /**
-     * Simulates a connection that the target refuses, and returns its NAT source port. The refusal frees the port at
-     * once. So if the next connection gets a different port, that proves that Weir rotates the ports.
-     */
+    /** Simulates a refused connection, and returns the NAT source port that it used. */
     private static int portOfRefusedConnection(DataPath path, Hook hook, SnatConnection packets) {
         int port = Tcp.parse(path.process(hook, Side.CLIENTS, packets.syn().frame(), 0)
                         .frame())

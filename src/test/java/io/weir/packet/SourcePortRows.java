@@ -132,9 +132,7 @@ final class SourcePortRows {
                     for (int port = 1; port <= 7; port++) {
                         sendSyn(template.fromPort(port), CLIENT_ISN);
                         if (port == 3) {
-                            // This loop uses up nearly all NAT ports. Weir searches for a port at random, so
-                            // the last flows might miss the few free ports, and the test would be flaky. Age
-                            // the first three flows, so that later flows can also take over their ports.
+                            // Let the first three ports become reusable, or the random search for a port might fail.
                             script.advanceTime(3);
                         }
                     }

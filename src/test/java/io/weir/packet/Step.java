@@ -118,7 +118,7 @@ public final class Step {
         check(Hook.Verdict.SENT, expected);
     }
 
-    /** Expects a reply from the target to be counted, and forwarded as the frame {@code expected}. */
+    /** Asserts that Weir forwarded this reply and updated the target's counters. */
     void sentFrom(Role target, Packet packet, byte[] expected) {
         if (!(packet.transport() instanceof Transport.Icmp)) {
             counting(target, Count.PACKETS_REPLY).counting(target, Count.BYTES_REPLY, packet.ipBytes().length);

@@ -49,12 +49,9 @@ public record Tables(
     /**
      * One direction of a flow.
      *
-     * @param address the address that NAT writes into the packets
-     * @param isReply whether this direction goes from the target to the client
-     * @param proxy the proxy's ID, which is known only for the direction from the client
+     * @param address the address after NAT
+     * @param proxy the proxy's ID; not set for replies
      * @param flags the bits of {@code enum flow_flag}
-     * @param idleSeconds the seconds since the last packet that updated the entry
-     * @param ageSeconds the seconds since the handshake
      */
     public record Flow(
             IpAddress address,

@@ -77,10 +77,7 @@ final class TablesDecoder {
                 seconds(nowJiffies - FlowAbi.Flow.CREATED.get(record.flow())));
     }
 
-    /**
-     * Adds a flow that is past its handshake to the snapshot. Ended flows (state REPLACED) stay in the table for a
-     * while, so a live flow may have the same key. The live flow takes precedence.
-     */
+    /** Adds a flow to the snapshot. A live flow overrides an ended flow with the same key. */
     private void readConfirmed(StoredRecord record) {
         boolean isReplaced = record.getInt(FlowAbi.Flow.STATE) == Tables.State.REPLACED.ordinal();
         Tables.Flow forward = flow(record, false);

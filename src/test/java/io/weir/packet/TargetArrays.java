@@ -11,10 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 
-/**
- * Reads or writes a BPF array that has one element per target. One system call transfers the elements of all test hosts
- * (see {@link Role}).
- */
+/** Batch access to the BPF arrays that are indexed by target. */
 final class TargetArrays {
 
     static final int COUNT = 2 * Role.values().length;

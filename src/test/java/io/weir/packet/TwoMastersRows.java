@@ -155,12 +155,7 @@ final class TwoMastersRows {
                         .withTtl(255));
     }
 
-    /**
-     * Builds a test case for a packet that resembles an address announcement, but must be ignored.
-     *
-     * <p>When another VRRP master really announces this host's address, the data path starts to drop neighbour
-     * solicitations. So the test sends the packet, and then checks that a solicitation still passes.
-     */
+    /** Builds a test that sends a packet, and checks that neighbour solicitations still pass afterwards. */
     private static Row ignoredPacketRow(String description, Function<Link, Packet> packet) {
         return rows(description, link -> {
                     link.expectPassed(packet.apply(link)

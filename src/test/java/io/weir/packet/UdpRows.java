@@ -108,8 +108,7 @@ final class UdpRows {
                         .atAllHooks()
                         .counting(Reason.TABLE_FULL),
                 Row.of("UDP flows get half of the table, and the rest is for TCP", script -> {
-                            // Simulate a table with room for 4 flows, so that UDP may use 2. The data path derives this
-                            // limit from the high watermark, which is 3/4 of the table size.
+                            // Make the table so small that the third UDP flow does not fit.
                             script.configure(setup -> setup.withHighWatermark(3));
                             confirm(script, 5000);
                             confirm(script, 5001);
@@ -194,8 +193,8 @@ final class UdpRows {
         byte[] bytes = translated
                 .with(((Transport.Udp) translated.transport()).withData(new byte[udp.data().length]))
                 .transportBytes();
-        // Copy the UDP checksum (at offset 6) into the all-zero payload. This makes the ones' complement sum 0xffff, so
-        // the new checksum is zero.
+        // Data that contains its own checksum has a checksum of zero. So copy the UDP checksum (offset 6) into the
+        // payload.
         byte[] data = new byte[udp.data().length];
         System.arraycopy(bytes, 6, data, 0, 2);
         Packet chosen = packet.with(udp.withData(data));

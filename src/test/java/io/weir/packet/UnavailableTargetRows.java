@@ -19,11 +19,7 @@ import io.weir.stats.Reason;
 import java.util.Arrays;
 import java.util.List;
 
-/**
- * Test cases for targets that accept no new connections because they are unhealthy, drained or removed, or because
- * their circuit breaker is open. A new connection from a reused client port must go to another target. Forged packets
- * must not move an existing connection.
- */
+/** Test cases for targets that accept no new connections, such as unhealthy or drained ones. */
 final class UnavailableTargetRows {
 
     private UnavailableTargetRows() {}

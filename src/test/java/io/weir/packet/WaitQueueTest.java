@@ -155,9 +155,7 @@ class WaitQueueTest extends PacketNamespaceTest {
                 context.get(JAVA_INT.withByteAlignment(1), QUEUED_AT_OFFSET) - Setup.HZ);
     }
 
-    /**
-     * Backdates the fragment queue's last activity by two seconds, so that the data path considers its fragments lost.
-     */
+    /** Makes the fragment queue look idle for two seconds. */
     private static void backdateQueue(PacketScript script) {
         try (Arena arena = Arena.ofConfined()) {
             BpfMap queues = script.path().objects().map(MapShape.WAITING_LINES);

@@ -89,9 +89,7 @@ class CircuitLoopTest {
 
         assertThat(simulation.closings).isZero();
         long trials = 600 / 30;
-        // Each time the circuit is half-open, the target should get 3 trial connections. But the breaker reads the
-        // counters only once a second, so allow one more second of traffic. During that second, the target gets at most
-        // a quarter of its usual 20 connections.
+        // Each trial sends 3 connections, plus up to 5 more before the breaker reacts.
         assertThat(simulation.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 

@@ -17,8 +17,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CircuitTest {
 
     /**
-     * Opens after 5 errors within a minute. With 10 or more connections in that minute, the error rate must also reach
-     * 50%. The breaker stays open for 30 seconds, and then admits 3 trial connections.
+     * The breaker's settings:
+     *
+     * <pre>
+     * errors to open       5 in one minute
+     * error rate to open   50% (ignored below 10 connections)
+     * stays open for       30 seconds
+     * trial connections    3
+     * </pre>
      */
     private static final CircuitBreaker BREAKER =
             new CircuitBreaker(true, 5, 0.5, 3, Duration.ofSeconds(30), 10, Duration.ofMinutes(1));
@@ -182,13 +188,13 @@ class CircuitTest {
     }
 
     /**
-     * Returns a circuit breaker in the named state, as of time 0. Three names stand for a breaker that became half-open
-     * 100 seconds earlier:
-     * <ul>
-     * <li>SETTLED: all 3 trial connections have succeeded.
-     * <li>WAITED: the trial connections have started, but have no result yet.
-     * <li>UNTRIED (the default case): no trial connection has started.
-     * </ul>
+     * Returns a circuit in the named state. The less obvious states are:
+     *
+     * <pre>
+     * SETTLED   half-open, all trial connections succeeded
+     * WAITED    half-open, trial connections still pending
+     * UNTRIED   half-open, no trial connections yet
+     * </pre>
      */
     private static Circuit state(String name) {
         long longAgo = -100_000;

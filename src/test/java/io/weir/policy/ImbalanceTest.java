@@ -36,11 +36,8 @@ class ImbalanceTest {
 
     @Test
     void a_rebalance_gives_weight_only_to_targets_that_have_too_few_connections() {
-        // Four targets of weight 7 have 250, 100, 50 and 0 connections. Each should have 100, so only the last two get
-        // a weight during the rebalance.
-        //
-        // Normally, that weight is the number of connections that the target lacks. With the least-connections
-        // algorithm, steering(true), it is the configured weight.
+        // Only the last two targets are below the average of 100 connections. Their new weight is their shortfall. In
+        // least-connections mode (true), they keep their weight of 7.
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
         assertThat(imbalance.steeringWeights(false)).containsExactly(0, 0, 50, 100);
         assertThat(imbalance.steeringWeights(true)).containsExactly(0, 0, 7, 7);

@@ -60,18 +60,10 @@ class LeastConnectionsLoopTest {
         }
     }
 
-    /**
-     * A target's share of the connections oscillates around its ideal value. This method splits the oscillation into
-     * swings above and below the ideal, and returns the peak of each swing. Deviations of up to 0.1 are within the
-     * algorithm's precision, so they do not start a new swing.
-     *
-     * @param deviations the deviation from the ideal after each weight update. Shares are measured as {@code log(share /
-     *     (1 - share))}
-     */
+    /** Returns the amplitude of each half-cycle of an oscillation. Values within 0.1 of zero count as noise. */
     private static List<Double> swingPeaks(List<Double> deviations) {
         List<Double> peaks = new ArrayList<>();
-        // The peak is the largest distance from the ideal share in the current swing. The target starts with a share
-        // of 100 %, whose log-odds would be infinite. So start with a large finite value.
+        // At first one target has all the connections. Approximate that as a ratio of 1000 to 1.
         double peak = Math.log(1000);
         boolean above = true;
         for (double deviation : deviations) {
@@ -88,8 +80,8 @@ class LeastConnectionsLoopTest {
 
     @Test
     void a_target_with_longer_lived_connections_ends_up_with_more_open_connections() {
-        // Connections to the first target live 8 times as long as those to the second. With fixed weights, the ratio of
-        // open connections would be 8 to 1. LeastConnections reduces this ratio to its cube root, 2 to 1.
+        // The first target's connections live 8 times as long. The algorithm compensates only partly, leaving a ratio
+        // of 2 to 1.
         Simulation simulation = new Simulation(new double[] {1, 1}, true);
         for (int update = 0; update < 400; update++) {
             simulation.update(new SteadyTraffic(8, 1));

@@ -15,8 +15,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LeastConnectionsTest {
 
     /**
-     * The columns are: a description, the targets as {@code connections/weight}, whether weights are used, and each
-     * target's expected percentage of new connections after one update.
+     * Each target is written as {@code connections/weight}. The last column is the expected split of new connections,
+     * in percent.
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """

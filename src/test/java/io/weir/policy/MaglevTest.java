@@ -96,7 +96,7 @@ class MaglevTest {
      */
     @ParameterizedTest
     @ValueSource(strings = {"50 30 20 > 50 25 25", "50 50 > 60 40", "25 25 25 25 > 25 25 49 1", "1 99 > 50 50"})
-    void a_weight_change_causes_few_unnecessary_slot_moves(String change) {
+    void new_weights_cause_little_unnecessary_remapping(String change) {
         int[] before = numbers(change.split(" > ")[0]);
         int[] after = numbers(change.split(" > ")[1]);
         int[] oldSlots = Maglev.slots(Maglev.names(targets(before.length)), before, 16411);

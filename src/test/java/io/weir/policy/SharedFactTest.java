@@ -77,10 +77,7 @@ class SharedFactTest {
         return shuffled.stream().reduce(SharedFact::merge).orElseThrow();
     }
 
-    /**
-     * Returns a random {@link SharedFact} of the given kind. Its fields have few possible values, so that merges often
-     * conflict. Two facts may even have the same timestamp, as can happen after a node's clock jumps back.
-     */
+    /** Returns a random fact. Values come from small ranges, so that ties are common. */
     private static SharedFact randomFact(Kind kind, Random random) {
         return switch (kind) {
             case FORCED ->
@@ -115,9 +112,8 @@ class SharedFactTest {
     }
 
     /**
-     * The columns are a description, two circuit breaker states, and the result of merging them. A state is written as
-     * {@code epoch status time}. The epoch is a counter that increases each time the circuit closes. The status HELD
-     * means that the operator opened the circuit.
+     * Each row merges two states and expects the third. "2 OPEN 3" means opened in epoch 2, at time 3. The epoch goes
+     * up whenever the circuit closes.
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """

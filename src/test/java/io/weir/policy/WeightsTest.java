@@ -143,7 +143,7 @@ class WeightsTest {
     }
 
     @Test
-    void excluding_a_target_because_of_slow_start_throws_an_exception() {
+    void slow_start_cannot_exclude_a_target() {
         assertThatThrownBy(() -> new Exclusion(Cause.RECOVERING, ""))
                 .hasMessage("'recovering' only lowers a weight and cannot be an exclusion");
     }
@@ -152,22 +152,7 @@ class WeightsTest {
         return Arrays.stream(text.split(" ")).map(WeightsTest::candidate).toList();
     }
 
-    /**
-     * Parses a candidate such as "30-u": a weight, optionally followed by a dash and these letters.
-     *
-     * <ul>
-     * <li>d: drained
-     * <li>a: administratively down
-     * <li>n: no address
-     * <li>i: no interface
-     * <li>c: circuit open
-     * <li>u: unhealthy
-     * <li>h25: circuit half open, at 25 % of the weight
-     * <li>r25: recovering, at 25 % of the weight
-     * <li>f2: least-connections factor 2
-     * <li>s3: the weight is shared among 3 addresses
-     * </ul>
-     */
+    /** Parses a weight with optional flags. For example, "30-u" is an unhealthy target of weight 30. */
     private static Candidate candidate(String text) {
         String[] parts = text.split("-", 2);
         Candidate candidate = Candidate.of(Integer.parseInt(parts[0]));

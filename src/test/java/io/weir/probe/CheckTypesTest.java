@@ -41,8 +41,8 @@ class CheckTypesTest {
     }
 
     /**
-     * The second column lists the fake server's messages, separated by ";". A "^" stands for CRLF. The server sends the
-     * first message immediately, and reads one line before each later message. It writes one byte at a time.
+     * Runs each health check against a scripted server. For example, the script ";+PONG^" means: read a line (;), then
+     * send "+PONG" and CRLF (^).
      */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """

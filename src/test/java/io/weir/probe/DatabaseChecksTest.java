@@ -86,7 +86,7 @@ class DatabaseChecksTest {
             ''          | ''                         | 1053 | ''   | false
             :user "app" | ''                         | 1524 | ''   | false
             """)
-    void a_MySQL_check_without_a_configured_user_passes_even_if_the_login_is_refused(
+    void the_default_MySQL_check_tolerates_a_refused_login(
             String options, String methods, int error, String replyLengths, boolean passes) {
         // The check tolerates login errors, but fails on server errors such as 1040 (too many connections).
         List<String> lengths = new CopyOnWriteArrayList<>();
@@ -156,7 +156,7 @@ class DatabaseChecksTest {
             """)
     void a_PostgreSQL_check_tolerates_harmless_notices_and_errors(
             String options, String type, String sqlState, boolean passes, String message) {
-        // The error 42501 (access denied) fails the health check only if the check specifies a user or role.
+        // "Access denied" (42501) still shows that the server is up. That is enough for a check without :user or :role.
         try (FakeServer server = FakeServer.of((connection, _) -> {
             DataInputStream in = new DataInputStream(connection.getInputStream());
             in.skipNBytes(in.readInt() - 4);

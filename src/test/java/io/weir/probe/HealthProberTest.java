@@ -228,7 +228,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_health_check_cancelled_by_shutdown_records_no_result() {
+    void shutdown_discards_the_result_of_a_running_check() {
         CompletableFuture<CheckResult> running = new CompletableFuture<>();
         HealthProber prober =
                 new HealthProber(simulation, _ -> running, () -> simulation.nowMs * NANOS_PER_MILLI, new Random(1));

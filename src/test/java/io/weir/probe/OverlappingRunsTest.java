@@ -64,7 +64,7 @@ class OverlappingRunsTest implements HealthProber.Sink {
     }
 
     @Test
-    void a_failed_check_counts_once_even_if_its_target_is_removed_and_added_again_meanwhile() {
+    void re_adding_a_target_does_not_duplicate_its_check() {
         watch(Type.TCP, SECOND);
         prober.setTargets(Map.of(), Set.of(TARGET), _ -> Status.HEALTHY);
         watch(Type.TCP, SECOND);
@@ -77,7 +77,7 @@ class OverlappingRunsTest implements HealthProber.Sink {
     }
 
     @Test
-    void a_check_that_ends_while_its_target_is_removed_is_repeated_when_the_target_returns() {
+    void the_result_for_a_removed_target_is_discarded() {
         watch(Type.TCP, SECOND);
         prober.setTargets(Map.of(), Set.of(TARGET), _ -> Status.HEALTHY);
         checks.getFirst().complete(TIMEOUT);

@@ -65,7 +65,7 @@ class ProcessReaperTest {
     }
 
     @Test
-    void when_a_check_program_exits_its_children_are_killed_unless_they_are_daemons() throws Exception {
+    void ordinary_child_processes_are_killed_when_a_check_ends() throws Exception {
         CompletableFuture<CheckResult> result = start(20_000);
         Files.createFile(directory.resolve("end"));
         assertThat(result.get()).isInstanceOf(CheckResult.Passed.class);

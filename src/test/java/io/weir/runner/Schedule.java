@@ -10,19 +10,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.platform.commons.support.AnnotationSupport;
 
 /**
- * Decides which test class a worker JVM runs next.
- *
- * <p>Lab tests, which use network namespaces, often wait for timers. Most other tests are CPU-bound. Running both kinds
- * at the same time keeps the CPUs busy.
- *
- * <p>To get that mix, the queue has the lab tests at the front and the CPU-bound tests at the back. One JVM takes
- * classes from the back, and the other JVMs take them from the front.
+ * Decides which test class a worker JVM runs next. To keep the CPUs busy, it mixes CPU-bound tests with tests that
+ * mostly wait.
  */
 final class Schedule {
 
     /**
-     * The slowest test classes, in the order in which they start. SystemTest needs a lot of CPU for its six nodes. The
-     * second and third entries run at the same time as SystemTest, so choose classes that need little CPU for them.
+     * These slow tests start first, in this order. The first three run in parallel, so only one of them should be
+     * CPU-heavy.
      */
     private static final List<String> SLOWEST =
             List.of("SystemTest", "OldestKernelTest", "SharedNodeTest", "TakeoverTest", "TwoArmTest");
@@ -55,11 +50,8 @@ final class Schedule {
     }
 
     /**
-     * Takes a test class that is not a lab test, or returns empty if there is none. These classes are at the back of
-     * the queue.
-     *
-     * <p>One of the test JVMs gets its work from this method, because running lab tests in every JVM at once would
-     * overload a small machine.
+     * Takes the last test class from the queue, unless it is a lab test. Running lab tests in every JVM would overload
+     * a small machine.
      */
     synchronized Optional<Class<?>> takeFromBack() {
         return Optional.ofNullable(queue.peekLast())

@@ -42,8 +42,8 @@ final class WorkerProcess {
         if (process == null) {
             start();
         }
-        // Send the class name to the worker JVM. If the worker has already exited, PrintStream ignores the write error,
-        // so the loop below can still log the worker's last output.
+        // Tell the worker which class to run. If the worker has died, this fails silently, and we report the exit
+        // below.
         new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8).println(type.getName());
         try (PrintStream log = new PrintStream(logFile.toFile(), StandardCharsets.UTF_8)) {
             for (String line = readLine(); line != null; line = readLine()) {

@@ -81,7 +81,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_failed_target_stays_out_of_service_while_its_checking_nodes_restart() {
+    void restarting_a_node_does_not_revive_a_failed_target() {
         Seed.runCases(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.randomTarget();
@@ -170,7 +170,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_node_checks_all_its_targets_itself_if_its_peers_have_different_targets() {
+    void nodes_share_health_checks_only_if_their_targets_match() {
         Seed.runCases(50, random -> {
             FactCluster cluster = cluster(random, 4);
             NodeId other = cluster.randomNode();

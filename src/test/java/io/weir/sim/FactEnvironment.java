@@ -127,7 +127,7 @@ final class FactEnvironment {
         }
     }
 
-    /** Configures a node with all test targets if {@code all} is true, and otherwise without the last target. */
+    /** If {@code allTargets} is false, the last target is left out. */
     void configure(NodeId node, boolean allTargets) {
         configurations.put(node, allTargets ? ALL : WITHOUT_THE_LAST);
     }

@@ -29,10 +29,7 @@ final class FactInvariants {
         this.world = world;
     }
 
-    /**
-     * Records that this node's health check of the target has failed. After such a failure, the node is allowed to open
-     * the target's circuit breaker.
-     */
+    /** Remembers that the target failed a health check on this node. */
     void recordFailure(ProxyTarget target) {
         failedTargets.add(target);
     }

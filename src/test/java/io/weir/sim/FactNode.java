@@ -31,11 +31,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/**
- * A simulated node. It runs the production code that selects targets and that shares their state with peers. Health
- * checks and connections are simulated. After each simulation step, the node asserts that its local target state
- * matches the shared state.
- */
+/** A simulated node that runs the real code for sharing target state with peers. */
 final class FactNode implements Process {
 
     static final Duration PUSH_PULL_INTERVAL = Duration.ofSeconds(2);
@@ -222,10 +218,7 @@ final class FactNode implements Process {
         verifyPeerFailures();
     }
 
-    /**
-     * Schedules a local health check when a peer reports a new target failure. Until that check has run, this node
-     * believes the peer, as a real node does.
-     */
+    /** When a peer reports a new failure, schedules our own health check to confirm it. */
     private void verifyPeerFailures() {
         Map<ProxyTarget, SharedFact.Health> failures = engine.checks().awaitingCheck();
         failures.forEach((target, failure) -> {
@@ -288,10 +281,7 @@ final class FactNode implements Process {
         return !checkedByPeers.containsKey(target);
     }
 
-    /**
-     * Randomly closes and opens simulated connections to each target. A connection is opened only if the target is in
-     * service, and only after this node has fetched the target state from its peers.
-     */
+    /** Opens and closes simulated connections at random. */
     private void simulateTraffic() {
         for (ProxyTarget target : tracks.keySet()) {
             if (host.random().nextInt(4) == 0) {

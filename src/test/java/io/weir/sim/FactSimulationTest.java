@@ -186,7 +186,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void only_active_drains_and_overrides_survive_a_cluster_restart() {
+    void a_restarted_cluster_remembers_which_targets_are_drained() {
         Seed.runCases(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().faults(new Faults(0.3, 0.2, 100, 100));

@@ -25,11 +25,8 @@ class PersistenceSimulationTest {
     private static final int CLIENTS = 5;
 
     /**
-     * The test waits at least this long between two updates of a client's persistence entry.
-     *
-     * <p>When updates conflict, the one with the lower age wins. An update does not age while it is in transit, so a
-     * delayed update looks newer than it is, and could wrongly win. The test avoids this by waiting longer than any
-     * network delay.
+     * The minimum time between two updates for one client. It exceeds any network delay, so updates cannot arrive out
+     * of order.
      */
     private static final int UPDATE_GAP_MS = 4_000;
 

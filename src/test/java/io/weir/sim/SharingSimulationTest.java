@@ -37,7 +37,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void a_node_ignores_a_drain_from_a_peer_if_its_drain_sharing_is_disabled() {
+    void a_node_can_opt_out_of_shared_drains() {
         Seed.runCases(100, random -> {
             FactCluster cluster = threeNodeCluster(random);
             cluster.drain(NODE_1, TARGET);

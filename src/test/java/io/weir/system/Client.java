@@ -76,10 +76,8 @@ final class Client implements Runnable {
         int connectTimeoutMs = plan.isDenied()
                 ? DENIED_TIMEOUT_MS
                 : plan.service().has(Feature.SMALL_BACKLOG) ? LONG_TIMEOUT_MS : CONNECT_TIMEOUT_MS;
-        // Collect the ClientHello and the OPEN request in a buffer, to send them in one TCP segment.
-        //
-        // A server that uses SYN cookies may have no socket for this connection yet, and can create one only from the
-        // start of the stream. If it dropped the first of two segments, it would answer the second with an RST.
+        // Send the first messages in one TCP segment. With SYN cookies, losing the first of two segments would reset
+        // the connection.
         ByteArrayOutputStream firstSegment = new ByteArrayOutputStream();
         plan.opening().serverName().map(ClientHello::of).ifPresent(firstSegment::writeBytes);
         firstSegment.writeBytes(new byte[] {Server.OPEN, (byte) (connection.id >> 8), (byte) connection.id});

@@ -14,11 +14,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Checks that a node raises the alert {@code connections_fail} when the servers' firewalls block clients but allow
- * health checks.
+ * Blocks clients at the servers' firewalls, and expects the alert {@code connections_fail}.
  *
- * <p>A node suppresses this alert for 30 seconds after a successful connection. To avoid that wait, run this check
- * before any other test traffic.
+ * <p>Run this before any other traffic: a successful connection suppresses the alert for 30 seconds.
  */
 record ClosedFirewalls(Site site, Traffic traffic) {
 
@@ -51,16 +49,9 @@ record ClosedFirewalls(Site site, Traffic traffic) {
     }
 
     /**
-     * Whether a node should report {@code connections_fail} when the servers' firewalls reject this service's
-     * clients. No report is expected in these cases:
-     *
-     * <ul>
-     *   <li>With direct server return, Weir does not see the servers' RSTs.
-     *   <li>With a port range, Weir ignores the RSTs.
-     *   <li>A circuit breaker takes the servers out of service, so the node reports a different problem.
-     *   <li>The firewall cannot tell clients from health checks. This happens if the servers run on the nodes,
-     *       or if source NAT uses the node's own address.
-     * </ul>
+     * Whether blocking this service's clients should raise the alert {@code connections_fail}. Weir must count the
+     * servers' RSTs, and the servers must stay in service. So the firewall must be able to tell clients from health
+     * checks.
      */
     private static boolean isReportable(Service service) {
         return Stream.of(Feature.DSR, Feature.PORT_RANGE, Feature.CIRCUIT_BREAKER, Feature.SERVERS_ON_NODES)

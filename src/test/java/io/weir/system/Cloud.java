@@ -13,11 +13,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Simulates a cloud network, in which gratuitous ARP cannot move a floating address to another node. Instead, the new
- * VRRP master runs a script, the address hook. The script writes permanent neighbour entries on the router and the
- * servers. Until the script has run, traffic still goes to the old master.
- */
+/** Simulates a cloud network that ignores gratuitous ARP. To move a VIP, the new VRRP master must run a script. */
 final class Cloud {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(45);

@@ -24,21 +24,14 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Injects a fault into a node's files or configuration revisions, and repairs the files afterwards. The
- * node must either keep its configuration, or refuse to start and report why.
- *
- * <p>The test first edits the access lists to block one client and allow another. Both rules must still apply after the
- * fault. Otherwise the node has lost its lists, or has gone back to an older configuration.
+ * Checks that a node never silently loses its configuration. The test edits the access lists, injects a fault, and
+ * verifies that the edit still applies.
  */
 record ConfigFaults(Site site, Traffic traffic, Feature fault) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /**
-     * The alerts about configuration and stored state, which must clear on all nodes once the injected fault is
-     * repaired. Other kinds of alert may be left over from an earlier test step, so they are not checked until the
-     * scenario ends.
-     */
+    /** The alerts that must clear once the fault is repaired. */
     private static final Set<String> CONFIG_ALERTS = Set.of(
             "reload_failed",
             "config_differs",
@@ -94,11 +87,7 @@ record ConfigFaults(Site site, Traffic traffic, Feature fault) {
         });
     }
 
-    /**
-     * Changes the access lists. Before the change, pauses the two clients that test the lists, and waits for their
-     * connections to end. If these clients connected during the change, the test could not know whether the old or the
-     * new lists apply.
-     */
+    /** Changes the access lists. Pauses the affected clients first, so that no connection races with the change. */
     private void changeLists(AccessListFiles next, Runnable change) {
         traffic.pauseListedClients();
         NEW_CONNECTIONS_SUCCEED.await(
@@ -189,12 +178,7 @@ record ConfigFaults(Site site, Traffic traffic, Feature fault) {
         ScenarioRunner.letTrafficRun();
     }
 
-    /**
-     * Changes the configuration on one node, and then calls {@code undo} to roll the change back from another node.
-     *
-     * <p>In the scenario {@code ROLLBACK_WITHOUT_DNS}, the restored configuration contains a host name that no longer
-     * resolves. The rollback must still succeed.
-     */
+    /** Tests a rollback: applies a new configuration, and then calls {@code undo} to restore the old one. */
     private void changeAndRollBack(Consumer<Node> undo) {
         Configuration good = site.configuration().withNamedSource(false);
         AccessListFiles lists = good.lists().orElseThrow();

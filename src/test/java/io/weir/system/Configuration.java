@@ -40,11 +40,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Generates the configuration file of a test scenario.
+ * Generates a scenario's configuration file.
  *
- * @param lists the access list files; empty until {@link ConfigFaults} creates them
- * @param hasNamedSource if true, each proxy gets a source route for a client host name, and /etc/hosts gets an entry
- *     for that name
+ * @param hasNamedSource whether to add a route that matches clients by host name
  */
 record Configuration(Scenario scenario, Version version, Optional<AccessListFiles> lists, boolean hasNamedSource) {
 
@@ -57,10 +55,7 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
     /** The index of the server that {@link Version#SERVER_REMOVED} removes. */
     static final int REMOVED_SERVER = 1;
 
-    /**
-     * The address behind the host name that the tests put in source routes. No test client has this address, so the
-     * host name does not change how any test connection is routed.
-     */
+    /** Some source routes contain a host name. It resolves to this unused address, so it affects no traffic. */
     private static final Address NAMED_SOURCE = new Address(19, 99);
 
     /** The variants of the configuration. A test switches between them with a reload or a revision. */
@@ -217,8 +212,7 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
                         .formatted(service.has(SMALL_BACKLOG) || service.has(SERVER_RESETS) ? 200 : 2);
             // Clients on the node itself need either :local-clients or a listener on lo. The tests cover both.
             case CLIENTS_ON_NODES -> usesLocalClientsKey(service) ? ":local-clients true" : "";
-            // Some services omit :cross-family, to test that Weir enables it automatically where it is needed. An
-            // example is an IPv4 VIP with only IPv6 targets.
+            // Sometimes omit :cross-family, to test that Weir turns it on automatically.
             case CROSS_FAMILY ->
                 service.listsVips()
                                 && Stream.of(HOST_NAMES, TARGET_FILES, TARGETS_FROM_SRV)
@@ -269,9 +263,8 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
         return route.servers.stream()
                 .filter(server -> server != REMOVED_SERVER || version != Version.SERVER_REMOVED)
                 .flatMap(server -> TargetFiles.containsServer(service, route, server)
-                        // Several servers share one target file, but the configuration must name the file only once. So
-                        // emit it for just one of them. Servers 0 and 2 are safe choices, because they are never
-                        // removed.
+                        // The route's servers share one target file, so list the file only once. Use server 0 or 2 for
+                        // this, because they are never removed.
                         ? Stream.of(target(
                                         service,
                                         proxy,

@@ -12,10 +12,7 @@ import java.util.Optional;
 /** Compares the nodes' counts of open connections with the servers' sockets. */
 final class ConnectionCountCheck {
 
-    /**
-     * The timeout for the nodes' connection counts to match the servers' sockets. It is long because after a failover,
-     * a node must first probe the connections that it took over, to find out which have closed.
-     */
+    /** How long to wait for the connection counts to match. They are slow to settle after a failover. */
     private static final Duration SETTLE_TIMEOUT = Duration.ofSeconds(25);
 
     private ConnectionCountCheck() {}
@@ -56,8 +53,8 @@ final class ConnectionCountCheck {
                 .mapToLong(connection -> maxCount(site, connection))
                 .sum();
         long total = counts.stream().mapToLong(Long::longValue).sum();
-        // With VRRP, check that the master alone counts every connection. A correct sum over all nodes is not enough,
-        // because connection limits and admin commands use only the master's count.
+        // If only one node is active, check its count rather than the cluster's total. Connection limits use only that
+        // node's count.
         long activeNodeCount = site.steering.usesAllNodes() || counts.size() < site.nodes.size()
                 ? total
                 : counts.get(site.steering.activeNode().index);
@@ -95,8 +92,7 @@ final class ConnectionCountCheck {
         if (!connection.isOpenAtServer()) {
             return endedUnseen(connection) ? 1 : 0;
         }
-        // A connection can pass through two nodes if it uses BGP with full NAT, or if its server runs on a node. The
-        // manual allows both nodes to count it.
+        // A connection that passes through two nodes may be counted by both.
         Service service = connection.plan.service();
         return service.has(Feature.BGP) && service.has(Feature.FULL_NAT) || service.isOnNode(connection.server) ? 2 : 1;
     }

@@ -22,10 +22,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class DatagramClient implements Runnable {
 
-    /**
-     * The number of requests that a long-lived client sends to a {@code :per-datagram} service. Every server must get
-     * at least one. A server's share is at least 1/11, so the chance that all 200 requests miss it is below 10^-8.
-     */
+    /** Enough requests to reach every server when each datagram is balanced separately. */
     static final int PER_DATAGRAM_REQUESTS = 200;
 
     private static final int REQUESTS = 12;
@@ -81,10 +78,7 @@ final class DatagramClient implements Runnable {
         return new DatagramPacket(new byte[MAX_DATAGRAM_BYTES], MAX_DATAGRAM_BYTES);
     }
 
-    /**
-     * Whether this client sends datagrams that exceed the MTU. Returns false for an IPv6 client if Weir tunnels its
-     * packets. The tunnel header would make the client's fragments too large, and Weir cannot split IPv6 fragments.
-     */
+    /** Whether to test fragmentation. Weir cannot tunnel full-size IPv6 fragments, so that case is skipped. */
     private boolean sendsLargeDatagrams() {
         Service service = flow.plan.service();
         boolean hasTunnel = service.has(Feature.IPIP) || service.has(Feature.GUE);
@@ -98,9 +92,8 @@ final class DatagramClient implements Runnable {
                 new byte[sendsLargeDatagrams() ? random.nextInt(MTU, MAX_DATAGRAM_BYTES) : 8 + random.nextInt(1000)];
         random.nextBytes(request);
         ByteBuffer.wrap(request).putChar((char) flow.id);
-        // Tolerate one "packet too big" error if a client on a load balancer node sends large IPv6 datagrams. The
-        // client's kernel initially uses the large MTU of the loopback interface, so it does not fragment the first
-        // datagram. The resulting ICMPv6 error tells the kernel the real path MTU.
+        // A client on the load balancer itself starts with the loopback MTU. So its first large IPv6 datagram may fail
+        // with "packet too big".
         boolean mayLearnMtu = isOnNode && sendsLargeDatagrams() && flow.plan.family() == Address.Family.V6;
         int receivedBefore = flow.datagramsReceived.get();
         for (int attemptsLeft = flow.plan.isDenied() ? 1 : MAX_ATTEMPTS; ; attemptsLeft--) {

@@ -63,8 +63,7 @@ record ExplainCheck(Site site, Traffic traffic) {
         if (!prediction.path("proxy").asText().equals(plan.proxy())) {
             return false;
         }
-        // With least-connections, accept any target. The algorithm also counts the handshakes of the last two seconds,
-        // so its choice may have changed since "weir explain" made the prediction.
+        // With least-connections, accept any target: the loads may have changed since the prediction.
         if (service.has(LEAST_CONNECTIONS)) {
             return true;
         }

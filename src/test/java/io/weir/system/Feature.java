@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** The features that the system tests combine at random into scenarios, and the rules for combining them. */
+/**
+ * Something that a system test can include, such as a topology, an option or a failure. Each test picks a random set.
+ */
 enum Feature {
     ONE_SWITCH(Kind.NETWORK),
     GATEWAY(Kind.NETWORK),
@@ -111,10 +113,7 @@ enum Feature {
     CROSS_FAMILY(Kind.NEWER_OPTION),
     PER_DATAGRAM(Kind.NEWER_OPTION, ":per-datagram true"),
     RESET_IDLE(Kind.NEWER_OPTION, ":on-idle :reset"),
-    /**
-     * Datagrams exceed the MTU, so their senders fragment them. IPv4 fragments have no DF flag. Weir must split the
-     * fragments again if a tunnel header or the translation to IPv6 makes them too large.
-     */
+    /** Tests IP fragmentation by sending UDP datagrams that are larger than the MTU. */
     LARGE_DATAGRAMS(Kind.NEWER_OPTION),
 
     /**
@@ -219,11 +218,9 @@ enum Feature {
             // - SOURCE_ADDRESSES: a BGP setup already gives each node its own source addresses.
             // - The rest: they need the VIP as a local address, but BGP only routes the VIP to the node.
             case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
-            // DSR excludes SERVER_RESETS because a server's RST would bypass Weir, which would then count the
-            // connection as open for minutes. The other features in this list are not supported with DSR.
+            // DSR does not support these features. For example, Weir would never see a server's RST.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
-            // With TWO_MASTERS, both nodes have the VIP as a local address. If a client or server runs on one node, its
-            // packets to the VIP stay on that node, even if the other node handles the connection.
+            // If both nodes have the VIP, packets sent from one node to the VIP never reach the other.
             case TWO_MASTERS -> List.of(SERVERS_ON_NODES, CLIENTS_ON_NODES);
             // These two features together can hang a connection, even without Weir. A server with a full backlog may
             // drop the final ACK of a SYN cookie handshake. The client would then wait forever for the server to send
@@ -233,9 +230,7 @@ enum Feature {
             // CLIENTS_ON_NODES makes Weir listen on the loopback interface, which does not support native XDP.
             case XDP_NATIVE -> List.of(XDP_GENERIC, CLIENTS_ON_NODES);
             case PER_DATAGRAM -> List.of(HASHED_PERSISTENCE, STORED_PERSISTENCE);
-            // SOURCE_NETWORKS excludes SERVERS_ON_NODES. With both, a server on a Weir node would send its replies out
-            // to the router. The router could return them on an interface where Weir does not expect replies, and Weir
-            // would then miss the server's FIN. See docs/full-nat.md.
+            // In this combination, Weir could miss a server's FIN. See docs/full-nat.md.
             case SOURCE_NETWORKS -> List.of(SERVERS_ON_NODES);
             // A target from a file or an SRV record has a single port, so it cannot serve a port range.
             case TARGET_FILES -> List.of(PORT_RANGE, TARGETS_FROM_SRV);
@@ -253,8 +248,8 @@ enum Feature {
     }
 
     /**
-     * Whether this feature makes Weir refuse the given connection. Every feature must let some of a service's
-     * connections through.
+     * Whether this feature makes Weir refuse the given connection. No feature may refuse all of a service's
+     * connections.
      */
     boolean refuses(Connection.Plan plan) {
         return switch (this) {

@@ -36,10 +36,7 @@ final class History {
         MAY_BE_LOST,
         /** Traffic is moving to another node. New connections may fail or be silently lost. */
         MOVING,
-        /**
-         * The set of usable servers is changing. UDP flows may move to another server, and so may clients with session
-         * persistence. Backup servers may be used.
-         */
+        /** Servers are going up or down. Even UDP flows and sticky clients may move to another server. */
         POOL_CHANGES,
         /** A server is out of service, so Weir must not send new connections to it. */
         FORBIDDEN

@@ -93,8 +93,7 @@ record HistoryChecker(History history) {
         }
         InetSocketAddress peer = connection.peer.orElseThrow();
         List<Address> allowed = new ArrayList<>(service.sourceAddresses());
-        // A wildcard listener normally uses the VIP as its NAT source address. Just after a failover, the new master
-        // may not have detected the VIP yet, and uses its own address instead. Accept that address too.
+        // Just after a failover, a wildcard listener may use the node's own address for source NAT.
         if (service.has(NO_ADDRESS) && history.openedIn(Rule.MOVING, connection)) {
             allowed.addAll(List.of(Address.node(service.serverNet(), 0), Address.node(service.serverNet(), 1)));
         }
@@ -163,11 +162,9 @@ record HistoryChecker(History history) {
     }
 
     /**
-     * Checks session persistence: a client must reach the same server as last time, unless the targets have changed.
+     * Checks that a client reaches the same server as last time, unless the targets have changed.
      *
-     * <p>With BGP, several nodes are active. When one node chooses a server for a client, the others learn of the
-     * choice up to {@code REPLICATION_SECONDS} later. Until then, another node may choose a different server, so the
-     * check accepts either one.
+     * <p>With BGP, several nodes are active, and they may disagree for up to {@code REPLICATION_SECONDS}.
      */
     private boolean keepsServer(List<Connection> earlier, Connection connection) {
         double delaySeconds = connection.plan.service().has(BGP) ? REPLICATION_SECONDS : 0;
@@ -190,8 +187,7 @@ record HistoryChecker(History history) {
 
     private static boolean isPersistent(Connection connection) {
         Service service = connection.plan.service();
-        // Do not expect table-based persistence for LISTED_CLIENTS. Such a client may open several connections at once,
-        // before Weir has stored a server for it. Those connections can reach different servers.
+        // Skip these clients: they may connect a second time before the sticky table has an entry for them.
         if (Address.LISTED_CLIENTS.contains(connection.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }
@@ -209,13 +205,7 @@ record HistoryChecker(History history) {
                 plan.service().has(PERSISTENCE_PREFIX) ? client.net() : client);
     }
 
-    /**
-     * Whether a client's two connections may reach different servers despite session persistence. That is allowed if
-     * the set of targets changed after the first connection began, and before both had reached a server.
-     *
-     * <p>Either connection can be the last to reach a server, because SNI routing delays a connection until its
-     * ClientHello arrives or the wait times out.
-     */
+    /** Whether the targets changed between two connections, which allows them to reach different servers. */
     private boolean mayMove(Connection previous, Connection next) {
         double lastServedAt = Math.max(previous.servedAt, next.servedAt);
         return history.periods(Rule.POOL_CHANGES, previous)

@@ -24,13 +24,12 @@ class HistoryCheckerTest {
     private final History history = new History();
 
     /**
-     * With session persistence, a client must keep its server, but a drain may move it to another. Here, a client's two
-     * connections reach different servers. A violation must be reported only if both were served before the drain.
-     * Times are in seconds, relative to the start of the drain.
+     * Each row gives the times at which a client's two connections reach their servers. Negative times are before the
+     * drain.
      */
     @ParameterizedTest(name = "served at {0} s and {1} s")
     @CsvSource({"-0.9, -0.6, true", "-0.9, 0.5, false", "2.0, -0.6, false"})
-    void a_persistent_client_may_get_another_server_only_after_a_drain_has_begun(
+    void a_sticky_client_changes_servers_only_after_a_drain(
             double firstServedAt, double secondServedAt, boolean isViolation) {
         double drainStart = history.begin(Rule.POOL_CHANGES, _ -> true).startedAt;
         connect(1, drainStart - 1.0, drainStart + firstServedAt, 1);
@@ -43,7 +42,7 @@ class HistoryCheckerTest {
 
     @ParameterizedTest(name = "ended after {0} s, by a reset: {1}")
     @CsvSource({"4.9, true, true", "5.1, true, false", "5.1, false, true"})
-    void ending_an_idle_connection_early_or_without_a_reset_is_a_violation(
+    void the_checker_detects_an_incorrect_idle_timeout(
             double idleSeconds, boolean wasReset, boolean isViolation) {
         Connection connection = addConnection(Feature.RESET_IDLE, Kind.IDLE);
         connection.lastExchangeAt = 1;

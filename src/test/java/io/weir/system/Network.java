@@ -61,8 +61,8 @@ final class Network {
         clients = lab.host("clients");
         connectClients();
         nets().forEach(net -> connectToSwitch(router, "router", "eth" + net, Address.router(net)));
-        // Use hash policy 3, so that ECMP hashes the 5-tuple. On a veth, policy 1 would reuse the sending socket's
-        // hash. That hash changes with each retransmission, so connections would move between nodes.
+        // ECMP must keep each connection on one node. The usual L4 hash policy (1) is not stable on veth devices, so
+        // list the hash fields explicitly.
         router.run("sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1"
                 + " net.ipv4.fib_multipath_hash_policy=3 net.ipv4.fib_multipath_hash_fields=0x37"
                 + " net.ipv6.fib_multipath_hash_policy=3 net.ipv6.fib_multipath_hash_fields=0x37");
@@ -271,10 +271,7 @@ final class Network {
     }
 
     /**
-     * Delays the server's SYN-ACKs by 0.4 s, by filling the queue of the slow link to the clients.
-     *
-     * <p>The delay lets a whole burst of SYNs reach the server while its accept queue is still empty. Otherwise the
-     * first connections would complete and fill the accept queue, and the server would drop the remaining SYNs.
+     * Congests the link to the clients for 0.4 s, so that all SYNs of a burst arrive before any handshake completes.
      */
     private static Void fillQueue() throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {

@@ -104,13 +104,12 @@ final class Node {
                 this + "-weir.edn",
                 configuration.nodeText(index, pinPath(), file("bird.ctl"), file("hook"), maxConnections));
         dnsRecords = configuration.dnsRecords();
-        // Lookups of unknown names must fail at once, so use 127.0.0.1 as the name server. If the test runs a DNS
-        // server there, it answers without asking other servers. If not, the query is refused immediately.
+        // Send DNS queries to localhost, so that unknown names fail quickly.
         lab.write(this + "-resolv.conf", "nameserver 127.0.0.1\n");
         writeHosts(configuration);
     }
 
-    /** Raises the connection limit in the node's file, so that the next start copies all flows to a new table. */
+    /** Doubles :max-connections. Takes effect at the next start. */
     void enlargeFlowTable() {
         String text = Run.command("cat", file("weir.edn").toString());
         lab.write(
@@ -129,10 +128,8 @@ final class Node {
     }
 
     /**
-     * Returns a weir command line that uses the node's own /etc/hosts, /etc/resolv.conf and /run/weir.
-     *
-     * <p>Other processes on a busy test machine must not starve the node of CPU time. Linux divides CPU time fairly
-     * among sessions, so setsid gives the command a session of its own.
+     * Builds a command that runs weir in a private mount namespace. It also gets its own session, because Linux shares
+     * CPU time by session.
      */
     private String[] commandLine(String... arguments) {
         List<String> commandLine = new ArrayList<>(List.of(

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** The test events that affect load balancer nodes. Each event ends with all nodes running and in sync. */
+/** Simulates node failures and maintenance. After each one, the cluster is healthy again. */
 record NodeEvents(Site site, History history) {
 
     private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(30);
@@ -116,10 +116,7 @@ record NodeEvents(Site site, History history) {
         return site.nodeOf(connection.plan.client()).filter(node::equals).isPresent();
     }
 
-    /**
-     * Whether this node hosts the connection's client, server or NAT source address. Addresses from {@code
-     * :source-networks} do not count, because BGP can route them to any node.
-     */
+    /** Whether the connection's client, server or NAT address is tied to this node. */
     private boolean dependsOn(Node node, Connection connection) {
         Connection.Plan plan = connection.plan;
         Address nodeAddress = Address.node(plan.service().serverNet(), node.index);

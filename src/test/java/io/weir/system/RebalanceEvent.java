@@ -36,17 +36,10 @@ final class RebalanceEvent {
     /** How many long-lived connections to add to each service. Must be below the targets' connection limit. */
     private static final int EXTRA_CONNECTIONS = 24;
 
-    /**
-     * A service needs this many connections per node before the test expects a rebalance to reset any. Weir tolerates
-     * an imbalance of one connection, so a service with very few connections may already count as balanced.
-     */
+    /** With fewer connections than this, a rebalance may have nothing to do. */
     private static final int MIN_CONNECTIONS_PER_NODE = 6;
 
-    /**
-     * The maximum number of attempts to rebalance a proxy. An attempt can fail for two reasons. First, Weir stops a
-     * rebalance when a handshake fails, which an earlier step of the test can cause. Second, the background traffic can
-     * change the servers' connection counts during the rebalance.
-     */
+    /** A rebalance may need several attempts, because other test traffic can disturb it. */
     private static final int MAX_ATTEMPTS = 10;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -70,8 +63,7 @@ final class RebalanceEvent {
                 awaitPlanStatus(node, service, refusesRebalance(service) ? 409 : 200);
             }
         }
-        // Rebalancing needs at least two primary servers. If the second server (index 1) is a backup, the service has
-        // only one primary, so skip it.
+        // Skip services that cannot be rebalanced, such as those with only one primary server.
         List<Service> services = site.scenario.services().stream()
                 .filter(service -> !refusesRebalance(service) && !service.isBackup(1))
                 .toList();
@@ -184,9 +176,7 @@ final class RebalanceEvent {
                 resetConnections.add(connection);
                 openLongLived(connection.plan);
             }
-            // After resetting a connection, the node waits for the client to reconnect. That may never happen here,
-            // because a test client can finish or move to another node. So open a connection in the client's place, or
-            // the rebalance would time out.
+            // If the rebalance is stalled waiting for a client to come back, simulate that reconnect.
             boolean isWaiting = report.path("status").asText().equals("running")
                     && report.path("clients").isEmpty();
             if (isWaiting && !resetByThisRun.isEmpty() && addedCount[0] < EXTRA_CONNECTIONS) {
@@ -210,10 +200,8 @@ final class RebalanceEvent {
     }
 
     /**
-     * Returns the connections to {@code proxy} that this test step opened before {@code time} and that are still open.
-     *
-     * <p>Only connections that are sure to pass through the VRRP master count. This excludes clients that run on a load
-     * balancer node, as they may bypass the master. In a BGP scenario there is no master, so the result is empty.
+     * Lists the proxy's extra connections that were opened before {@code time} and are still open. Skips any that might
+     * bypass the VRRP master.
      */
     private List<Connection> openSince(double time, String proxy) {
         return extraConnections.stream()

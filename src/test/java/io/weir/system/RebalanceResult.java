@@ -44,8 +44,7 @@ record RebalanceResult(Configuration configuration, Service service, String prox
     }
 
     private boolean hasCorrectStatus() {
-        // Check only the pools in which the rebalance planned to reset connections. The rebalance ignores the other
-        // pools, even if new connections unbalance them in the meantime.
+        // Check only the pools that the rebalance planned to change.
         boolean reachedShares = pools().stream()
                 .filter(pool -> sum(pool.stream(), "planned") > 0)
                 .flatMap(List::stream)

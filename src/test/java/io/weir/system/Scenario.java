@@ -58,18 +58,12 @@ record Scenario(
                 .withNewerEvents();
     }
 
-    /**
-     * Randomly adds options that the last Weir release does not have yet.
-     *
-     * <p>A scenario must also run on that release, with only these options missing. So they are chosen last, when they
-     * can no longer affect the choice of the other options.
-     */
+    /** Randomly adds unreleased options. Call this last, so that the other random choices stay the same. */
     private static Service withNewerOptions(Service service, Random random, long seed) {
         Set<Feature> serviceFeatures = EnumSet.copyOf(service.features());
         for (Feature option : Kind.NEWER_OPTION.features()) {
-            // Adding an option to this test must not change the other choices that a seed produces. An extra draw from
-            // the shared generator would shift all later draws. So each option declared after SOURCE_NETWORKS gets its
-            // own generator.
+            // Drawing from the shared generator would change the scenarios of existing seeds. So options added after
+            // SOURCE_NETWORKS use their own.
             Random generator = option.compareTo(Feature.SOURCE_NETWORKS) > 0
                     ? Seed.random(Objects.hash(seed, service.number(), option.name()))
                     : random;
@@ -80,13 +74,7 @@ record Scenario(
         return new Service(service.number(), serviceFeatures);
     }
 
-    /**
-     * Inserts random faults between the scenario's events. Most scenarios get at most one. Scenarios with configuration
-     * revisions get up to four, because they are rare and their faults would otherwise seldom be tested.
-     *
-     * <p>Adding faults must not change the rest of the scenario that a seed produces. So this method uses a separate
-     * random generator, and skips faults that would need extra features.
-     */
+    /** Inserts random configuration faults, and leaves the rest of the scenario unchanged. */
     private Scenario withConfigFaults() {
         Random random = Seed.random(~seed);
         List<Feature> faults = shuffled(Kind.CONFIG_FAULT, random).stream()

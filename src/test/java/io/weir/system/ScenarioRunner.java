@@ -31,10 +31,7 @@ final class ScenarioRunner {
     /** The maximum delay between the end of a connection's idle timeout and the RST that Weir then sends. */
     private static final int RESET_DELAY_SEC = 6;
 
-    /**
-     * How long to wait for Weir to reset an idle connection. The wait allows for a busy machine, and for a failover,
-     * which restarts the connection's idle time.
-     */
+    /** How long to wait for Weir to reset an idle connection, including a safety margin. */
     private static final Duration IDLE_RESET_TIMEOUT =
             Duration.ofSeconds(Configuration.IDLE_TIMEOUT_SEC + RESET_DELAY_SEC + 5);
 
@@ -73,8 +70,8 @@ final class ScenarioRunner {
     }
 
     /**
-     * Waits between two disruptions, so that the next disruption hits connections that must survive it. A connection
-     * must survive only if it is at least {@code History.LEAD_SECONDS} old, so the wait is longer than that.
+     * Pauses so that the next disruption hits well-established connections. The pause must exceed {@code
+     * History.LEAD_SECONDS}.
      */
     static void letTrafficRun() {
         LockSupport.parkNanos(PAUSE_BETWEEN_EVENTS.toNanos());
@@ -158,8 +155,7 @@ final class ScenarioRunner {
      */
     private void sendBurst(List<Service> services) {
         history.log("a burst of clients for busy servers");
-        // If a busy server does not answer a SYN, Weir retries on another server. So during the burst, allow clients to
-        // change servers despite session persistence.
+        // Weir may retry a SYN on another server, so do not check session persistence during the burst.
         History.Period retryPeriod = history.begin(
                 Rule.POOL_CHANGES, connection -> connection.plan.service().has(Feature.RETRIES));
         List<Traffic.PreparedConnection> clients = services.stream()

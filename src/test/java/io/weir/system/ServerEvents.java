@@ -42,10 +42,10 @@ record ServerEvents(Site site, History history, int server) {
         Predicate<Service> endsConnections = service -> isCrash || service.has(RESET_UNHEALTHY);
         Period changePeriod = beginPoolChange();
         Period resetPeriod = allowConnectionsToEnd(endsConnections);
-        // How long new connections may be refused depends on the service:
-        // - With retries: only at the moment of the failure, when the server's accept queue is lost.
-        // - With health checks but no retries: until the checks detect the failure.
-        // - With neither: until the server returns.
+        // Tolerate refused connections:
+        // - with retries, only while the server shuts down;
+        // - with health checks, until they detect the failure;
+        // - otherwise, until the server returns.
         Period downPeriod = history.begin(
                 Rule.MAY_BE_REFUSED,
                 connection -> !connection.plan.service().has(HEALTH_CHECK) && !isRetried(connection));

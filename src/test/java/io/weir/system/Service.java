@@ -35,10 +35,7 @@ record Service(int number, Set<Feature> features) {
     static final List<Integer> SERVERS = List.of(0, 1, 2);
     static final String ROUTED_NAME = "routed.test";
 
-    /**
-     * The routes of a service, each with the numbers of its servers. Every route includes server 2, which no test event
-     * disables, so every route always has a usable server.
-     */
+    /** The servers behind each route. The tests never disable server 2, so no route runs out of servers. */
     enum Route {
         DEFAULT(SERVERS),
         BY_SOURCE(List.of(1, 2)),
@@ -159,11 +156,8 @@ record Service(int number, Set<Feature> features) {
     }
 
     /**
-     * Whether the proxy's configuration lists NAT source addresses explicitly.
-     *
-     * <p>The feature SOURCE_ADDRESSES asks for such a list. A proxy that translates between IPv4 and IPv6 in the
-     * ONE_SWITCH topology may need one too. It normally uses a VIP of the targets' address family as the source. If it
-     * has no such VIP and no list, it uses the node's own address, which cannot fail over.
+     * Whether the proxy is configured with explicit NAT source addresses. A proxy between IPv4 and IPv6 may need them,
+     * because the node's own address cannot fail over.
      */
     boolean listsSourceAddresses() {
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());

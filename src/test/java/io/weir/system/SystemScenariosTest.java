@@ -75,7 +75,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void injecting_file_faults_does_not_change_the_rest_of_a_scenario() {
+    void config_faults_leave_the_rest_of_a_scenario_unchanged() {
         scenarios(50).forEach(scenario -> {
             Scenario withoutFaults = scenario.withoutConfigFaults();
             assertThat(withoutFaults.withReleasedKeysOnly().events())
@@ -100,14 +100,14 @@ class SystemScenariosTest {
     }
 
     @Test
-    void scenarios_for_the_last_release_do_not_use_the_source_networks_setting() {
+    void the_previous_release_is_tested_without_source_networks() {
         assertThat(scenarios(50)).anyMatch(scenario -> scenario.has(Feature.SOURCE_NETWORKS));
         assertThat(scenarios(50).map(Scenario::withReleasedKeysOnly))
                 .noneMatch(scenario -> scenario.has(Feature.SOURCE_NETWORKS));
     }
 
     @Test
-    void shrinking_a_failed_scenario_keeps_the_parts_that_the_failing_event_needs() {
+    void a_failing_scenario_is_reduced_to_a_minimal_example() {
         Function<Scenario, Outcome> runner = scenario -> new Outcome(
                 scenario,
                 0,

@@ -57,10 +57,7 @@ class SystemTest {
 
     private static final Path ROOT = Path.of(System.getProperty("weir.root", "."));
 
-    /**
-     * Maps each random seed to the sets of features that its scenario must cover. A set is covered if a single service
-     * has all of its features.
-     */
+    /** The feature combinations that each seed must produce. */
     private static final Map<Long, List<Set<Feature>>> SEEDS = Map.of(
             172_147_006L,
             List.of(

@@ -83,13 +83,7 @@ public final class SystemTestCommand implements Callable<Integer> {
         return failedSeeds.isEmpty() ? 0 : 1;
     }
 
-    /**
-     * Generates the scenario for a seed.
-     *
-     * <p>The option {@code --against} tests an older Weir version, which lacks the newer configuration keys and
-     * commands. The scenario then avoids those keys. By default it also skips fault injection, which needs those
-     * commands; {@code --accidents} turns fault injection back on.
-     */
+    /** Generates the scenario for a seed. When testing an older Weir version, leaves out the newer features. */
     private Scenario fullScenario(long scenarioSeed) {
         Scenario scenario =
                 against.isPresent() ? Scenario.of(scenarioSeed).withReleasedKeysOnly() : Scenario.of(scenarioSeed);

@@ -21,10 +21,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Writes the files that list the targets of each service with {@link Feature#TARGET_FILES}. Each route has its own
- * file. All nodes read the same files.
- */
+/** Some test services read their backends from files. This class creates those files. */
 record TargetFiles(Site site) {
 
     /** The test deletes the target files during these events. See {@link #runWithFilesMissing}. */
@@ -52,12 +49,7 @@ record TargetFiles(Site site) {
                 .toList();
     }
 
-    /**
-     * Writes all target files.
-     *
-     * @param isComplete selects the services whose files list all servers. The files of the other services omit the
-     *     server {@link Configuration#REMOVED_SERVER}
-     */
+    /** Writes all target files. If {@code isComplete} is false for a service, leaves out one of its servers. */
     void write(Predicate<Service> isComplete) {
         for (Service service : services()) {
             for (String proxy : service.proxies()) {
@@ -86,16 +78,10 @@ record TargetFiles(Site site) {
     }
 
     /**
-     * Checks that the nodes remember their latest target lists while the files with those lists are missing:
-     * <ol>
-     * <li>Removes one server from the files. That server must keep its connections and get no new ones.
-     * <li>Deletes the files.
-     * <li>Runs {@code event}. If the event restarts a node, the node must use its saved target lists.
-     * <li>Restores the files with all servers.
-     * </ol>
+     * Runs {@code event} while the target files are deleted. The nodes must keep their latest targets, even across a
+     * restart.
      *
-     * <p>Step 1 skips services that have backup servers. Removing a server could activate a backup, which the test
-     * would report as an error.
+     * <p>First removes one server from the files, except where that could activate a backup server.
      */
     void runWithFilesMissing(Runnable event) {
         if (services().isEmpty()) {

@@ -37,7 +37,7 @@ final class Traffic implements AutoCloseable {
     private int nextPort = 33_000;
     private volatile boolean running;
 
-    /** The client that the access list files currently deny. Empty while the files are being changed. */
+    /** The client that is currently blocked. Empty while the access lists are changing. */
     private Optional<Address> blockedClient = Optional.empty();
 
     private CompletableFuture<Void> generator = CompletableFuture.completedFuture(null);
@@ -75,10 +75,7 @@ final class Traffic implements AutoCloseable {
         blockedClient = Optional.empty();
     }
 
-    /**
-     * Opens connections from the two clients that test the access lists. The blocked client connects on every call, so
-     * that the test notices even a brief gap in the blocking. The allowed client connects on about one call in five.
-     */
+    /** Tests the access lists by connecting from a blocked client, and sometimes from an allowed one. */
     private synchronized void openFromListedClients(Service service) {
         for (Address client : Address.LISTED_CLIENTS) {
             if (blockedClient.isPresent() && (client.equals(blockedClient.get()) || random.nextInt(5) == 0)) {
@@ -105,8 +102,7 @@ final class Traffic implements AutoCloseable {
             clients.add(Address.DENIED_CLIENT);
         }
         Kind kind = pickRandom(shortLivedKinds);
-        // Replace two out of three UDP flows with TCP connections. A UDP flow counts towards its target's connection
-        // limit for seconds after its last datagram, so too many UDP flows would exhaust the limit.
+        // Use UDP less often, because its flows linger and would exhaust the targets' connection limits.
         boolean useTcpInstead = kind == Kind.UDP && random.nextInt(3) > 0;
         open(plan(service, useTcpInstead ? Kind.CLIENT_CLOSES : kind, pickRandom(clients)));
     }

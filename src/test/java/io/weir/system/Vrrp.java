@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Simulates keepalived without preemption. The real keepalived would also move the VIPs whenever the test machine
- * stalls, and the test would report that move as a bug in Weir.
+ * A fake VRRP that moves the VIPs only when the test says so. Real keepalived would make the tests flaky on a busy
+ * machine.
  */
 final class Vrrp implements Steering {
 
@@ -84,14 +84,9 @@ final class Vrrp implements Steering {
     }
 
     /**
-     * Makes a host resolve the VRRP addresses again during a split brain, by deleting its neighbour entries.
+     * Waits until the host has learned the announcer's MAC, and then deletes its neighbour entries for the VIPs.
      *
-     * <p>In a split brain, Weir lets only one of the two masters answer a host's first ARP request. If the host asks
-     * again, both masters answer, and the host may keep the wrong MAC. So avoid "ip neighbour flush" here: it can
-     * delete an entry twice, which would make the host ask twice.
-     *
-     * @param announcer the node that has just claimed the addresses. This method first waits until the host has learned
-     *     that node's MAC
+     * <p>Avoid "ip neighbour flush": it can trigger two ARP requests, and the test needs exactly one.
      */
     void expireNeighbourEntries(Host host, Node announcer) {
         String links = announcer.host().ip("link show");

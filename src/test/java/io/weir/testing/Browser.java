@@ -110,12 +110,7 @@ public final class Browser implements AutoCloseable {
                 Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", dark ? "dark" : "light"))));
     }
 
-    /**
-     * Speeds up JavaScript timers by the given factor, in pages opened from now on.
-     *
-     * <p>When a timer fires early, the page's clock jumps ahead by the time saved. Between timers, the clock runs at
-     * normal speed. Otherwise Weir's responses would seem slower than they are, and the page could report a timeout.
-     */
+    /** Speeds up JavaScript timers in pages opened from now on. The page's clock skips the time saved. */
     public void speedUpTimers(int factor) {
         devTools("Page.addScriptToEvaluateOnNewDocument", Map.of("source", """
                         const now = performance.now.bind(performance);

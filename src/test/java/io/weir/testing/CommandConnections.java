@@ -46,8 +46,8 @@ final class CommandConnections {
     private static final class Handler extends URLStreamHandler {
 
         /**
-         * A dummy URL that keeps a reference to the JDK's original HTTP handler, for {@link #withOriginalHandler}. The
-         * URL must be created before this class is installed as the new handler.
+         * A dummy URL that gives access to the JDK's default HTTP handler. It must be created before our own handler is
+         * installed.
          */
         private final URL original;
 

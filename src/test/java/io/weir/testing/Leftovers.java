@@ -52,8 +52,7 @@ public final class Leftovers {
                     .filter(path -> matchesName(name(path), name))
                     .forEach(Leftovers::removeTree);
         }
-        // Also remove the test's files in /run/weir. They are named after the whole BPF pin path, which contains the
-        // test's name. So look for the test's name anywhere in a file name.
+        // Also remove every file in /run/weir whose name contains the test's name.
         tree(RUN_DIR.resolve("weir")).stream()
                 .filter(path -> name(path).matches(".*" + name + "([^0-9].*)?"))
                 .forEach(Leftovers::removeTree);

@@ -104,9 +104,8 @@ public final class MemoryDataplane implements Dataplane {
     }
 
     /**
-     * Creates a fake data path that checks its tables for dangling references after each write. Use it only if the
-     * engine runs on the test's thread. Otherwise a failed check would kill the engine's thread, and the test would
-     * hang.
+     * Creates a data path that throws as soon as its tables become inconsistent. The engine must run on the test's
+     * thread, so that the test sees the error.
      */
     public static MemoryDataplane strict() {
         return new MemoryDataplane(true, Map.of());

@@ -8,10 +8,7 @@ import io.weir.linux.bpf.XdpSocket;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.testing.Run;
 
-/**
- * The fallback for kernels that refuse BPF_F_TEST_XDP_LIVE_FRAMES. An AF_XDP socket sends blank frames into a veth
- * pair, and the XDP program runs at the other end. The program gets the frames one at a time instead of in batches.
- */
+/** Feeds frames to an XDP program through a veth pair. Used on kernels without BPF_F_TEST_XDP_LIVE_FRAMES. */
 final class RelayedFrames implements FrameSource {
 
     private static final String TX_DEVICE = "frames-near";

@@ -43,10 +43,7 @@ final class DataPathMetrics {
         addFailures(page, snapshot);
     }
 
-    /**
-     * Adds the TLS ClientHello counters. A proxy with SNI routes also publishes zeros, so that Prometheus's rate() sees
-     * the first increment.
-     */
+    /** Adds the TLS ClientHello counters. Zeros are included, or Prometheus would miss the first increment. */
     private void addHellos(Page page, Snapshot snapshot) {
         Map<Integer, Map<HelloOutcome, Long>> byProxy = counts.hellos();
         Map<String, Map<Integer, long[]>> rows = new TreeMap<>();

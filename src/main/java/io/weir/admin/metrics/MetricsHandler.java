@@ -66,10 +66,7 @@ final class MetricsHandler extends Handler.Abstract {
         return true;
     }
 
-    /**
-     * Reads the metrics, and charges their size to the memory budget. The size is known only once the metrics are in
-     * memory, so the budget can be overrun. This method is synchronized to limit the overrun to one scrape.
-     */
+    /** Reads the metrics for one scrape at a time, because their memory use is unknown until they have been read. */
     private synchronized Scrape read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {
             List<MetricFamily> families = metrics.families();

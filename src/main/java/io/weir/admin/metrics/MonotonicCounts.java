@@ -6,23 +6,17 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Keeps published counters from decreasing. The data path stores a target's counters in an array slot, and they restart
- * at 0 if the target moves to another slot. This class hides the restart by adding the previous values.
+ * Keeps exported counters from decreasing when the data path resets them.
  *
- * <p>If one counter of a slot decreases, all counters of that slot (a "row") are assumed to have restarted.
- *
- * @param <K> what is being counted, for example a target
- * @param <S> the id of a slot; one key can use several slots at once
+ * @param <K> what is counted, such as a target
+ * @param <S> an index into the data path's counters
  */
 final class MonotonicCounts<K, S> {
 
     /** The number of removed targets or proxies whose counts are remembered, in case they are added again. */
     private static final int MAX_REMOVED = 16_384;
 
-    /**
-     * After a target disappears from its file or SRV records, its counts are remembered, for up to this many targets.
-     * They are stored separately, so that they cannot evict the remembered counts of statically configured targets.
-     */
+    /** How many discovered targets are remembered after removal. They change often, so they have their own limit. */
     private static final int MAX_REMOVED_DISCOVERED = 1_024;
 
     private final int rowLength;
@@ -44,7 +38,7 @@ final class MonotonicCounts<K, S> {
         /** The sum of the final values of removed or reset counters. It keeps the exported totals from falling. */
         private final long[] offsets;
 
-        /** The counter values from the previous scrape, for each data path slot that is still in use. */
+        /** The counter values at the previous scrape. */
         private Map<S, long[]> last = Map.of();
 
         /** True if this target was ever in the configuration; false if it came only from service discovery. */
@@ -83,10 +77,9 @@ final class MonotonicCounts<K, S> {
     }
 
     /**
-     * Converts the data path's current counter values into values that never decrease.
+     * Converts raw counters into totals that never decrease.
      *
-     * @param current the current counters, keyed first by target or proxy, and then by slot in the data path's array
-     * @param isConfigured returns false for a target that was discovered from a file or DNS
+     * @param isConfigured whether a key is from the configuration; such keys are remembered longer after removal
      */
     Map<K, long[]> updateAll(Map<K, Map<S, long[]>> current, Predicate<K> isConfigured) {
         Map<K, long[]> totals = LinkedHashMap.newLinkedHashMap(current.size());

@@ -25,11 +25,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Metrics of the node itself, as opposed to its traffic.
- *
- * @param resolved whether a host name's last DNS lookup found addresses; empty if it is not looked up regularly
- * @param vips this node's role in each VRRP instance
- * @param refusedCalls the number of denied admin API requests, by reason
+ * Publishes the node's own state as metrics: its version, DNS results, reloads, VRRP roles, denied API requests and
+ * current problems.
  */
 public record NodeMetrics(
         String version,

@@ -48,10 +48,7 @@ public final class ReloadCounts {
                 + (result == Result.REFUSED ? "; correct the file" : "; remove the cause") + ", then 'weir reload'");
     }
 
-    /**
-     * Counts a configuration that was sent to the admin API and could not be applied. Raises no alert, because the
-     * configuration file is not at fault.
-     */
+    /** Counts a failed configuration upload, without raising an alert. */
     public synchronized void failedForCaller(Result result) {
         counts.merge(result, 1L, Long::sum);
     }

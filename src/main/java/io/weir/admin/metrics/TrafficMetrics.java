@@ -41,7 +41,7 @@ final class TrafficMetrics {
 
     /** Snapshots from before and after the counters were read. Comparing them shows which targets changed meanwhile. */
     private record Scrape(Snapshot snapshot, Snapshot later, Predicate<Endpoint> configured) {
-        /** Returns false if the target lost its BPF map index while the counters were being read. */
+        /** Whether this index refers to the same target in both snapshots. */
         boolean keptIndex(int index, Endpoint target) {
             return later.targets() == snapshot.targets()
                     || target.equals(later.targets().get(index));
@@ -152,7 +152,7 @@ final class TrafficMetrics {
                 opened.add(openedCounts.update(target, slots, scrape.isConfigured(target))[0], backend.labels());
             }
         });
-        // Only removed targets are left in "rows". Publish their counters, and end the scrape.
+        // Also publish the counters of targets that have been removed.
         openedCounts
                 .updateAll(rows, scrape::isConfigured)
                 .forEach((target, row) -> opened.add(row[0], MetricTargets.labelsOf(target)));
@@ -171,7 +171,7 @@ final class TrafficMetrics {
         bytes.add(row[3], reverse);
     }
 
-    /** Merges two maps. The result is immutable to save memory: for one entry, a HashMap is five times as large. */
+    /** Merges two maps. Map.copyOf() saves memory. */
     private static <S> Map<S, long[]> union(Map<S, long[]> earlier, Map<S, long[]> later) {
         if (earlier.isEmpty()) {
             return later;

@@ -149,8 +149,8 @@ public record ClusterRoutes(ManagedNode node) {
     }
 
     /**
-     * Returns a warning if BGP announces the VIPs but not all source NAT addresses. Replies to an unannounced address
-     * reach only this host, so those connections cannot fail over.
+     * Warns if a NAT source address is not announced over BGP. Connections that use that address would break if this
+     * host went down.
      */
     private String fullNatWarning() {
         BgpStatus bgp = node.bgp().get();

@@ -42,10 +42,7 @@ public record ConnectionRoutes(ManagedNode node) {
 
     private static final int DEFAULT_LIMIT = 100;
 
-    /**
-     * The cursor for the first page; it sorts before all connections. Even the first page needs a cursor, because only
-     * then does the node cache its scan of the flow table for the later pages.
-     */
+    /** The cursor for the first page. Passing a cursor makes the node cache its results for the following pages. */
     private static final Cursor START = Cursor.parse("0.0.0.0:0,0.0.0.0:0,tcp");
 
     /**

@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(25);
-    /** Writing a heartbeat reveals whether the client has disconnected. */
+    /** How often to send a heartbeat, which detects disconnected clients. */
     private static final int POLLS_PER_HEARTBEAT = 10;
 
     /**
@@ -75,7 +75,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         }
     }
 
-    /** The trace event that counts the packets skipped so far. Parsing any other event leaves the count empty. */
+    /** Reports how many packets the trace has skipped so far. */
     public record OmittedView(Optional<Long> omitted) {}
 
     List<Route> routes() {

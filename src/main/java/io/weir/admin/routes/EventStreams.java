@@ -123,7 +123,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Notices are held here until all route changes are sent, so that clients see a cause before its effect. */
+        /** Unsent notices. Route changes are sent first, to keep the events in order. */
         private final List<Notice> pending = new ArrayList<>();
 
         Subscriptions(List<String> kinds) {
@@ -253,10 +253,7 @@ public final class EventStreams implements AutoCloseable {
         }
     }
 
-    /**
-     * The route changes that are still to be sent to one client of the event stream. A reload can change thousands of
-     * routes, so the list of changes is not copied: each client's backlog iterates over the same shared list.
-     */
+    /** The route changes waiting to be sent to one client. */
     static final class RouteBacklog implements AutoCloseable {
 
         /** The maximum number of unsent route changes. Each change keeps an old configuration in memory. */
@@ -272,10 +269,7 @@ public final class EventStreams implements AutoCloseable {
             this.subscription = subscription;
         }
 
-        /**
-         * Moves new route changes into the backlog, and discards the backlog if it is too long. A background thread
-         * also calls this method, so that the limit applies to stalled clients too.
-         */
+        /** Adds new route changes to the backlog. Discards the backlog if it has grown too long. */
         synchronized void collect() {
             for (List<RouteChange> batch : subscription.take(Integer.MAX_VALUE)) {
                 if (size > MAX_BACKLOG) {

@@ -69,7 +69,7 @@ final class Fields {
     String oneOf(String name, List<String> choices) {
         String hint = "write one of " + String.join(", ", choices);
         String choice = requiredText(name, hint);
-        if (!choice.isEmpty() && !choices.contains(choice)) { // requiredText has already reported an empty word
+        if (!choice.isEmpty() && !choices.contains(choice)) { // a missing value was already reported
             errors.add(new Detail(name, hint));
         }
         return choices.contains(choice) ? choice : choices.getFirst();

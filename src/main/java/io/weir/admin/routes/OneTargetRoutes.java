@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** HTTP routes that change one target of a proxy's default group. Each change creates a configuration revision. */
+/** The admin API for editing a single target. Every edit is saved as a new configuration revision. */
 record OneTargetRoutes(ManagedNode node) {
 
     private static final String PATH = "proxies/{name}/targets/{target}";
@@ -111,8 +111,8 @@ record OneTargetRoutes(ManagedNode node) {
     }
 
     /**
-     * Returns an error if the target comes from a file or from SRV records, because the API cannot change such a
-     * target. The error is not a 404, because the CLI's option {@code --if-needed} would treat a 404 as success.
+     * Discovered targets are read-only, so changing one is an error. A 404 would wrongly tell the CLI that the target
+     * is already gone.
      */
     private Optional<HttpError> errorIfDiscovered(String target, Proxy proxy) {
         String advice = "change it there, or run 'weir drain " + target + "' to stop its new connections";

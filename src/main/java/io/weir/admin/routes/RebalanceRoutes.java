@@ -54,8 +54,8 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
     private void runSteps(RunningRebalance rebalance, OutputStream out) throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.whileAuthorized();
         while (true) {
-            // The rebalance must stop if the HTTP client disconnects. The first write after a disconnect still
-            // succeeds, and only the second throws. So write twice per step: this keepalive, and the progress event.
+            // Send a keepalive, so that we stop before the next step if the client has disconnected. It takes two
+            // writes to detect a disconnect.
             EventStreams.send(out, ": alive\n\n");
             long startMs = System.nanoTime() / 1_000_000;
             RebalanceView view = isAuthorized.getAsBoolean()

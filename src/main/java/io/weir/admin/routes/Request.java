@@ -27,8 +27,7 @@ public record Request(Context context, Route route, Access rights, RequestMemory
     public static final int MAX_BODY_BYTES = 4 << 20;
 
     /**
-     * The size limit for a body that holds a whole configuration. 24 MiB fits a 16 MiB configuration after JSON
-     * escaping. A small heap lowers the limit, because parsing needs several times the body's size.
+     * The size limit for an uploaded configuration: 16 MiB plus room for JSON escaping, or less if the heap is small.
      */
     static final int MAX_REVISION_BYTES = Math.clamp(Heap.LIMIT / 16, MAX_BODY_BYTES, 24 << 20);
 
@@ -38,7 +37,7 @@ public record Request(Context context, Route route, Access rights, RequestMemory
     private static final String SUBJECT = "log-subject";
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /** Describes this request's change for the log. Needed only if the URL path does not identify the change. */
+    /** Adds a detail to this request's log line. */
     void setLogSubject(String subject) {
         context.attribute(SUBJECT, subject);
     }

@@ -9,10 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/**
- * Limits the heap used by all requests together. Each kind of request has its own budget, so that read requests cannot
- * delay write requests. To avoid deadlock, reserve memory in this order: for the body, for a reload, for the response.
- */
+/** Limits the total heap that requests use. To avoid deadlock, reserve in this order: body, reload, response. */
 public final class RequestMemoryLimits {
 
     /** How long a request waits for free heap memory. This is long enough for the slowest reload to finish. */

@@ -27,8 +27,8 @@ public record RevisionRoutes(ManagedNode node) {
     /**
      * One configuration revision.
      *
-     * @param state "running", "refused", "earlier", "lost" (discarded after a network partition), or "aside" (also
-     *     discarded, but the loss is harmless or an operator has acknowledged it)
+     * @param state "running", "refused", "earlier", "lost" or "aside". The last two mean discarded, and only "lost"
+     *     needs attention.
      */
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}

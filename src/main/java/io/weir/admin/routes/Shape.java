@@ -8,7 +8,7 @@ public sealed interface Shape {
     /** A Java type, as Jackson serializes it. */
     record OfType(Type type) implements Shape {}
 
-    /** The name of a JSON schema, either from the configuration's schemas or from {@code RequestSchemas}. */
+    /** A reference to a JSON schema by name. */
     record Config(String name) implements Shape {}
 
     record ListOf(Shape item) implements Shape {}

@@ -30,10 +30,7 @@ public record ShortConnection(int baseIndex, Flow flow, Optional<TranslatedSourc
             + " idle-sec, source, packets-forward, bytes-forward, packets-reverse and bytes-reverse. Nulls at the end"
             + " are omitted. All other fields are those of the earlier connection.";
 
-    /**
-     * A map key that groups connections by their shared fields, such as VIP and target. Each page sends those fields
-     * only once.
-     */
+    /** A map key for the fields that many connections share, such as VIP and target. */
     private record SharedFields(Entry entry) {
         @Override
         public boolean equals(Object other) {

@@ -61,22 +61,12 @@ public final class StatusRoutes {
     public record ReadyView(boolean ready, String why) {}
 
     /**
-     * @param running always true
-     * @param generation a number that increases with each change
-     * @param synchronised whether the whole configuration is applied to the data path
-     * @param targets the number of target addresses of all proxies
-     * @param lastError the last error, if it has not been resolved yet
-     * @param errors the number of errors since the start
-     * @param verdicts nonzero counts of packets that were not forwarded normally; at most 100 ms old
-     * @param hellos nonzero counts of TLS hellos by outcome; at most 100 ms old
-     * @param vips this node's VRRP roles, from keepalived
-     * @param announcements the VIPs, if the node uses BGP
-     * @param sourceAnnouncements the source NAT networks and this node's addresses in them, if the node uses BGP
-     * @param bgpSessions BIRD's sessions
-     * @param sources the source addresses that targets see instead of the clients'
-     * @param obstacles host settings that block traffic, and how to fix them; at most 30 s old
-     * @param events the numbers of connected and dropped clients of the event stream ({@code GET events})
-     * @param revision the revision that the node runs; null if revisions are off
+     * The admin API's status response. Packet and TLS counters can be 100 ms old, and host checks 30 s.
+     *
+     * @param generation increases with each change
+     * @param synchronised whether the configuration is fully applied
+     * @param targets the total number of target addresses
+     * @param lastError the latest unresolved error
      */
     public record StatusView(
             boolean running,
@@ -123,10 +113,10 @@ public final class StatusRoutes {
     }
 
     /**
-     * A source NAT address that a proxy uses for some of its targets.
+     * A source NAT address of a proxy.
      *
-     * @param address the source address; null if there is no route to these targets
-     * @param targets the number of targets that see this address
+     * @param address empty if the targets have no route
+     * @param targets how many targets see this address
      * @param why how the address was chosen
      */
     public record SourceView(String proxyName, Optional<String> address, int targets, String why) {

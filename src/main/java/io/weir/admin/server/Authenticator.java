@@ -67,8 +67,7 @@ final class Authenticator {
         String advice = "send a key: X-API-Key: KEY, or Authorization: Bearer KEY";
         String key = caller.key().orElseThrow(() -> refused.refuse(Reason.NO_KEY, address, advice));
         Optional<Access> unlessLockedOut = lockout.check(address, key, keys, System.nanoTime());
-        // Refuse a remote caller that has sent too many wrong keys. A local caller is only throttled, because it may be
-        // the operator.
+        // Lock out remote callers only. A local caller may be the operator, so just throttle it.
         if (unlessLockedOut.isEmpty() && !isLocalAddress.test(address)) {
             String message = "too many wrong keys came from " + address
                     + ": that address is locked out; try again in a few seconds, or from the node's host";

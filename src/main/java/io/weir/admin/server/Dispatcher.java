@@ -124,7 +124,7 @@ final class Dispatcher {
                 stream.write(context.res());
             }
         } catch (IOException disconnected) {
-            // The client of a stream disconnected, or read nothing until the idle timeout.
+            // The client disconnected or timed out.
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
         }

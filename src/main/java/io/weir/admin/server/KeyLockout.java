@@ -14,10 +14,9 @@ import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Locks an IP address out for a while if it tries too many different wrong API keys. IPv6 addresses are grouped by /64.
+ * Stops API key guessing. After too many wrong keys, an IPv4 address or IPv6 /64 is locked out for a while.
  *
- * <p>During a lockout, valid keys are rejected too, so that guessing cannot continue. A repeated wrong key counts only
- * once, so that a program with an outdated key causes no lockout.
+ * <p>Sending the same outdated key again and again is not guessing, so it counts only once.
  */
 final class KeyLockout {
 
@@ -83,8 +82,8 @@ final class KeyLockout {
     }
 
     /**
-     * Checks the API key of a local caller, at most 100 times per second. There is no lockout, because behind a local
-     * HTTP proxy an attacker and the operator have the same address.
+     * Checks an API key after a short delay, to slow down guessing. Used for local callers, who share one address and
+     * so must not be locked out.
      */
     Access checkThrottled(String key, ApiKeys keys) {
         throttle.lock();

@@ -62,14 +62,12 @@ public final class ClusterViews {
             long otherVersion) {}
 
     /**
-     * One cluster member, as shown by the local node's admin API. See {@link ClusterNode}.
+     * A cluster member, as seen by this node.
      *
-     * @param name the member's configured id, or else its host name. Duplicate host names get a unique suffix
-     * @param self whether the member is the local node
-     * @param inSync whether the local node has received the member's target states and connections
-     * @param shadows how many of the member's connections are replicated to the local node
-     * @param peerRoles the VRRP roles that the member reports, such as {@code master}, without duplicates. Filled in
-     *     only for live peers. Older Weir versions report no roles
+     * @param name the member's configured id, or else its host name
+     * @param inSync whether we have received the member's state
+     * @param shadows how many of the member's connections are replicated here
+     * @param peerRoles the member's VRRP roles; empty unless it is a live peer that reports them
      */
     public record ClusterNodeView(
             String name,

@@ -20,18 +20,16 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * One event of the event stream.
+ * An event as sent to API clients. Fields that do not apply are null in the JSON.
  *
- * @param kind the name of the server-sent event; clients select events by it with the query parameter {@code kinds}
- * @param time the time of the event (RFC 3339)
- * @param proxy the proxy's name; null if there is none or it was removed
+ * @param kind the event's category, such as {@code dns}
+ * @param time when it happened (RFC 3339)
+ * @param proxy the proxy's name, if it still exists
  * @param state the new state
- * @param detail human-readable details; may be empty
- * @param route the route that changed: the server name of an SNI route, or the source of a source route. Null if the
- *     event is not a route change
- * @param nodeName the display name of the node that a {@code cluster} event is about; otherwise null
- * @param nodeDetail the details of a {@code cluster} event. Unlike {@code detail}, this text does not start with the
- *     node's id. Null if there are no details
+ * @param detail a human-readable description; may be empty
+ * @param route which SNI route or source route changed
+ * @param nodeName which cluster node the event is about
+ * @param nodeDetail what happened to that node
  */
 public record EventView(
         String kind,
@@ -55,7 +53,7 @@ public record EventView(
     public static final List<String> DEFAULT_KINDS =
             List.of("health", "circuit", "drain", "vip", "cluster", ROUTES, "weights");
 
-    /** Weight changes are too frequent to keep. */
+    /** The kinds of event kept in the history. Weight changes are too frequent to include. */
     public static final List<String> HISTORY_KINDS = List.of("health", "circuit", "drain", "vip", "cluster", ROUTES);
 
     public static final List<String> KINDS =

@@ -34,25 +34,15 @@ public final class TargetViews {
     private TargetViews() {}
 
     /**
-     * The health and weight of one target. {@link TargetHealth} describes the components that are not listed here.
+     * The health and weight of one target. See also {@link TargetHealth}.
      *
-     * @param targetId the address and port, or the host name and port while the name is unresolved
-     * @param destination the target as configured; for a discovered target, where it was found, such as
-     *     {@code file:web.json}
-     * @param name the target's {@code :name}, or null
-     * @param source the prefix or host name of the target's source route, or null
-     * @param sniHostname the server name of the target's SNI route, or null
-     * @param sinceMs the time since the last status change; null before the first result
-     * @param reason a text that explains the effective weight; programs should use {@code reasonKind} and {@code cause}
-     * @param cause why the target is down or otherwise excluded, or null. It is also set for a down target that still
-     *     gets traffic because all targets are down
-     * @param openConnections the connections that count against the target's limit; null without a limit
-     * @param discovered whether the target comes from a file or from SRV records
-     * @param checkDurationMs the duration of this node's last check, passed or failed; null if there is none
-     * @param down true in three cases: the target is forced down; its circuit is open; or it is unhealthy and not
-     *     forced up
-     * @param downtimeMs the total time that the target has been down since the node started
-     * @param lastChangeMs the time since {@code down} last changed; null if the target has never been down
+     * @param destination the target as configured, or where it was discovered
+     * @param source the source route that the target belongs to
+     * @param sinceMs the time since {@code status} changed
+     * @param reason explains the effective weight to humans
+     * @param cause why the target is down or excluded
+     * @param openConnections set only if the target has a connection limit
+     * @param lastChangeMs the time since {@code down} changed
      */
     public record TargetHealthView(
             String targetId,

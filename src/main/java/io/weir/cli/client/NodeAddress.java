@@ -85,12 +85,10 @@ public record NodeAddress(
     }
 
     /**
-     * Finds the node that uses a configuration file. An invalid file causes only a warning, so that the operator can
-     * still reach the running node.
+     * Finds the node that uses this configuration file. If the file is invalid, warns and tries anyway.
      *
-     * @param isExplicit whether the user also gave the node's URL
-     * @throws CommandFailure if the file does not exist and nothing else identifies the node. The path may be mistyped,
-     *     so falling back to a default could select the wrong node
+     * @param isExplicit whether the user gave the node's URL
+     * @throws CommandFailure if the file is missing and the node cannot be identified
      */
     public static Optional<NodeLocation> locate(
             Path file, boolean isExplicit, CommandServices services, Consumer<String> warn) {

@@ -48,11 +48,8 @@ public final class NodeOrPins extends NodeOptions {
     }
 
     /**
-     * Reads from a node's admin API, or falls back to reading the pinned BPF maps directly.
-     *
-     * @param fromNode reads from the admin API
-     * @param fromPins reads the maps under a pin path; used with {@code --pin-path}, or if no node responds
-     * @param warn receives the reason for a fallback, and errors in the configuration file
+     * Runs a query through the admin API ({@code fromNode}). If the API is down or the user gave a pin path, reads the
+     * BPF maps directly ({@code fromPins}).
      */
     public <T> T read(
             CommandServices services,

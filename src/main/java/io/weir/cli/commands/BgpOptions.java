@@ -66,10 +66,9 @@ final class BgpOptions {
     }
 
     /**
-     * Converts a joining node's source NAT addresses to the format of --source-address, such as 10.9.0.2/28. The prefix
-     * length is copied from the inviting node's {@code :source-networks}, because all nodes must agree on it.
+     * Appends the cluster's prefix length to each source NAT address, as in 10.9.0.2/28.
      *
-     * @param peerConfig the configuration text of the inviting node
+     * @param peerConfig the configuration of an existing member
      */
     static List<String> joiningSources(String peerConfig, List<IpAddress> localAddresses) {
         Settings peer = peerConfig.contains(":source-networks")

@@ -56,8 +56,7 @@ final class ConnectionRows {
         Listing listing = isCompact ? Listing.COMPACT : Listing.FULL;
         NodeClient.Pending page = listing.request(node, filter, limit);
         if (isCompact && page.await().isNotFound()) {
-            // Retry with the full listing, because older Weir versions answer 404 for the compact listing. An unknown
-            // proxy also causes a 404, which the retry reports.
+            // A 404 may mean that the node is too old for the compact format, so retry with the full one.
             listing = Listing.FULL;
             page = listing.request(node, filter, limit);
         }

@@ -167,10 +167,7 @@ final class ConnectionsCommand extends PrintingCommand {
         }
     }
 
-    /**
-     * Prints the connections. If this fails, the caller may start over by reading the BPF flow table directly. That
-     * would repeat any rows already printed, so a failure after the first row is rethrown as fatal.
-     */
+    /** Prints the connections. A failure after the first row is fatal, because a retry would print duplicates. */
     private static long print(ConnectionPrinter printer, Runnable list) {
         try {
             list.run();

@@ -55,8 +55,7 @@ final class DetachCommand extends CliCommand {
     }
 
     /**
-     * Reads the pin path from a configuration file. If the file has errors, this method throws rather than fall back to
-     * the default path. Otherwise a misspelled {@code :pin-path} key could detach another node on this host.
+     * Reads the pin path from a configuration file. Throws if in doubt, because a wrong path could detach another node.
      */
     private Path readPinPath(Path file) {
         List<String> errors = new ArrayList<>();

@@ -93,7 +93,7 @@ final class RebalanceCommand extends NodeCommand {
         }
     }
 
-    /** Returns whether the rebalance is still running. */
+    /** Prints progress; returns false when finished. */
     private boolean printEvent(JsonNode event) {
         RebalanceView view = ViewReader.read(event, RebalanceView.class);
         resets = view.reset();

@@ -46,7 +46,7 @@ final class ReloadCommand extends PrintingCommand {
      */
     private List<Change> reload() {
         try {
-            // Discard warnings about the configuration file, because the reload itself reports the file's errors.
+            // The empty callback avoids printing configuration errors twice.
             return node.read(services(), this::reloadByApi, this::reloadBySignal, _ -> {});
         } catch (CommandFailure failure) {
             boolean hasExplicitNode = node.firstGiven().isPresent()
@@ -96,10 +96,7 @@ final class ReloadCommand extends PrintingCommand {
         return failure.exitCode() == ExitCode.UNREACHABLE || failure.exitCode() == ExitCode.UNSUPPORTED;
     }
 
-    /**
-     * A node always reloads the file that it was started with. A user who passes another file with -c may expect that
-     * file to be loaded instead. So warn if its contents differ from the running configuration.
-     */
+    /** Warns if the file given with -c differs from the running configuration. */
     private void noteIfOtherFile(Path file, NodeClient client) {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
             return; // the file may be a pipe, which cannot be read a second time

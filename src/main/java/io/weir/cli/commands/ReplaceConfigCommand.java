@@ -52,8 +52,8 @@ abstract class ReplaceConfigCommand extends NodeCommand {
     private @Nullable Integer confirm;
 
     /**
-     * Returns a revision's configuration and access lists as EDN, for a backup. The CLI escapes control characters in
-     * its output, but an escape sequence between tokens is invalid EDN. So control characters there become spaces.
+     * Returns a revision as EDN text for a backup. Unquoted control characters become spaces. Otherwise the CLI would
+     * escape them, which is invalid EDN.
      */
     static String backupText(RevisionTextView revision) {
         return UNQUOTED_CONTROL

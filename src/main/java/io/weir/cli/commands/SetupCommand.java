@@ -288,8 +288,7 @@ final class SetupCommand extends CliCommand {
     }
 
     /**
-     * Builds the setup of a joining node from the {@code weir setup} options of an existing node. Setup can configure
-     * VRRP for only two nodes, so this returns empty for a larger VRRP cluster.
+     * Builds this node's setup from another node's options. Returns empty for a VRRP cluster of more than two nodes.
      */
     private Optional<Setup> setupFromOptions(List<String> options, List<String> routedSources) {
         SetupCommand command = new SetupCommand();

@@ -134,9 +134,7 @@ final class TraceCommand extends NodeCommand {
     private static String format(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // Direct server return leaves a packet's addresses unchanged, so they do not show its target. Name the target.
-        // Skip two other kinds of packet that can look unchanged: ICMP errors, which may be going to the client, and
-        // packets that Weir fragments first and translates later.
+        // Direct server return leaves the addresses unchanged, so print the target explicitly.
         if (out.equals(in)
                 && packet.verdict().equals(Reason.Verdict.FORWARDED.text())
                 && !packet.reason().equals(Optional.of(Reason.FRAGMENTED.text()))

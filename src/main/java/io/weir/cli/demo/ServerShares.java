@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
 
     /**
-     * If Pearson's chi-squared statistic exceeds this limit, the connection counts do not match the weights. With three
-     * servers (two degrees of freedom), a correct load balancer exceeds the limit once in 22,000 runs.
+     * The threshold for the chi-squared test of counts against weights. With three servers, 1 run in 22,000 fails by
+     * chance.
      */
     static final double MAX_CHI_SQUARED = 20;
 

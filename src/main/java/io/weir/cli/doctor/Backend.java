@@ -23,9 +23,8 @@ import java.util.stream.Stream;
 /**
  * A target that {@code weir doctor} tests.
  *
- * @param configured the target as configured; this is its ID in the admin API
- * @param endpoint the address and port to connect to. A target without a port uses the health check's port, or else the
- *     listener's port
+ * @param configured the target as configured, possibly without a port
+ * @param endpoint the address and port to connect to
  */
 record Backend(Endpoint configured, Endpoint endpoint, Proxy proxy) {
 

@@ -114,7 +114,7 @@ public final class BackendChecks {
                 .or(() -> Optional.of(good(backend + " accepts connections")).filter(_ -> shouldConnect));
     }
 
-    /** Reports each direct server return backend that answers ARP requests for the VIP. Needs CAP_NET_RAW. */
+    /** Reports backends that wrongly answer ARP for the VIP. Needs CAP_NET_RAW. */
     public List<Finding> arpForVips() {
         Map<List<Object>, Set<Long>> cache = new HashMap<>();
         List<Finding> findings = new ArrayList<>();

@@ -19,20 +19,20 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Checks that SELinux permits keepalived's scripts and notify FIFO, and that the scripts and their tools exist. */
+/** Checks that keepalived's scripts are installed and allowed by SELinux. */
 record KeepalivedHostChecks(Path root) {
 
     private static final String MODULE = "weir-keepalived";
 
     /**
-     * Matches the keepalived script commands that SELinux allows to read the BPF file system. The script must be in
-     * /usr/libexec/keepalived and be started with exec(). "sh -c SCRIPT" does that; "sh SCRIPT" only reads the file.
+     * Under SELinux, a keepalived script can read the BPF file system only if it is executed directly from
+     * /usr/libexec/keepalived. This pattern matches such commands.
      */
     private static final Pattern UNCONFINED = Pattern.compile("(\\S+sh -c '?|\\S+/env )?/usr/libexec/keepalived/.*");
 
     private static final Pattern SCRIPT_PATH = Pattern.compile("(?<![^\\s'])/[^\\s']*/weir-(ready|vips)(?![^\\s'])");
 
-    /** Reports missing Weir scripts that keepalived.conf needs, as when Weir was not installed from a package. */
+    /** Checks that the Weir scripts named in keepalived.conf exist. */
     List<Finding> missingScripts(KeepalivedFile file) {
         return file.weirScripts().stream()
                 .flatMap(command -> SCRIPT_PATH.matcher(command).results())

@@ -19,12 +19,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Warns if NetworkManager would remove a standalone node's VIP when it activates or reapplies a profile. A VIP is safe
- * if it is in the profile, or if Weir's dispatcher script restores it from /etc/weir/addresses.
- *
- * @param root the root of the file system
- * @param ifindexOf looks up an interface's index by name
- * @param profileAddresses returns the addresses of the profile with a given UUID, as nmcli prints them
+ * When NetworkManager reapplies a profile, it removes all addresses that the profile does not list. This check finds
+ * VIPs that would be lost.
  */
 record NetworkManagerChecks(
         Path root, Function<String, OptionalInt> ifindexOf, Function<String, String> profileAddresses) {

@@ -32,8 +32,8 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> ifindexOf)
     private static final List<String> DROP_IN_ROOTS = List.of("usr/lib", "usr/local/lib", "run", "etc");
 
     /**
-     * Reports an address that systemd-networkd would remove. If keepalived manages the address, the suggested fix is
-     * KeepConfiguration=yes, because Address= would add the address on the VRRP backup too.
+     * Warns if systemd-networkd would remove this address. A keepalived address must not be made static, or the VRRP
+     * backup would have it too.
      */
     Optional<Finding> of(IpAddress address, String interfaceName, boolean isManagedByKeepalived) {
         String fix = isManagedByKeepalived ? "KeepConfiguration=yes" : "Address=" + Cidr.of(address);
@@ -75,8 +75,7 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> ifindexOf)
 
     private static boolean keepsAddress(String settings, IpAddress address) {
         String keepMode = values(settings, "KeepConfiguration").reduce("no", (_, later) -> later);
-        // KeepConfiguration=static protects IPv4 VIPs, but not IPv6 VIPs. keepalived and Weir mark IPv6 VIPs as
-        // deprecated, and systemd-networkd does not treat a deprecated address as static.
+        // Even with KeepConfiguration=static, networkd removes deprecated addresses, which include our IPv6 VIPs.
         return keepMode.matches("(?i)yes|true|on|1")
                 || (keepMode.equals("static") && address.family() == IpAddress.Family.V4)
                 || values(settings, "Address")

@@ -161,8 +161,7 @@ public final class PinnedStatus {
         Map<String, Double> familyShares = new HashMap<>();
         counts.forEach((index, count) -> Optional.ofNullable(image.targets().get(index))
                 .ifPresent(target -> familyShares.merge(target.toString(), count * slotPercent, Double::sum)));
-        // A target can be in both the IPv4 and the IPv6 table. Keep only one of its shares, since their sum could
-        // exceed 100%.
+        // If a target serves both IPv4 and IPv6, show its percentage for only one of them.
         shares.putAll(familyShares);
     }
 

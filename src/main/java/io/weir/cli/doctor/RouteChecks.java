@@ -42,9 +42,9 @@ record RouteChecks(
     /**
      * The SYN probes for one backend.
      *
-     * @param nic the interface that leads to the backend
-     * @param direct a probe from this host's own address, which shows whether the backend replies at all
-     * @param clients probes that use a client's source address: if possible, one on-link and one behind a router
+     * @param nic the outgoing interface
+     * @param direct sent from this host's address
+     * @param clients sent from client addresses
      */
     private record ProbeSet(Backend backend, String nic, Optional<SynProbe> direct, List<SynProbe> clients) {}
 
@@ -119,18 +119,13 @@ record RouteChecks(
                 + " through another router, or not at all: make "
                 + (vrrp.isUsed() ? "the floating gateway address" : "this host")
                 + " its default gateway; 'ip route get " + clients.getFirst() + "' on the backend shows the route";
-        // The backend's replies bypass this host. That is only a warning if it may be intended:
-        // - Its replies to other clients do pass through this host.
-        // - Only clients behind routers are affected, and the service may have no such clients.
-        // - The node has peers and uses no VRRP, so ECMP may route the replies through a peer.
+        // Downgrade to a warning if this routing may be intended. For example, ECMP may send the replies through a
+        // peer.
         boolean mayBeIntended = anyReturned || REMOTE_CLIENTS.containsAll(clients) || (hasPeers && !vrrp.isUsed());
         return mayBeIntended ? warning(text) : problem(text);
     }
 
-    /**
-     * Whether a backend's reply came back on an interface where Weir can translate it. That is either the interface
-     * that leads to the backend, or any interface on which the proxy does not listen for clients.
-     */
+    /** Whether the backend's reply arrived on an interface where Weir can translate it. */
     private static boolean hasReturned(ProbeSet set, Set<String> arrivedOn) {
         var listening = set.backend().proxy().listen().interfaces();
         return arrivedOn.contains(set.nic()) || (!arrivedOn.isEmpty() && Collections.disjoint(listening, arrivedOn));

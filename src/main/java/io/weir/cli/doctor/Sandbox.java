@@ -27,7 +27,7 @@ final class Sandbox {
     /** Whether we can test file access as the service's user, which requires root. */
     private final boolean canSwitchUser;
 
-    /** @param properties looks up a property of the unit, including the operator's drop-ins */
+    /** @param properties returns the value of a systemd unit property */
     Sandbox(UnaryOperator<String> properties, ServiceChecks.Commands commands) {
         this.properties = properties;
         this.commands = commands;

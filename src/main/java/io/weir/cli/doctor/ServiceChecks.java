@@ -66,7 +66,7 @@ public final class ServiceChecks {
                 .distinct();
     }
 
-    /** Lists the configured files and ports that the systemd service cannot use. Not all of them prevent startup. */
+    /** Lists the configured files and ports that the systemd service cannot access. */
     public List<String> accessProblems(Settings settings) {
         if (property("weir", "ExecStart").isEmpty()) {
             return List.of();
@@ -77,7 +77,7 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> writeErrors(Sandbox sandbox, ControlPlane control) {
-        // Check the notify FIFO only if Weir must create it. An existing FIFO may belong to keepalived.
+        // Skip the FIFO if it already exists, because keepalived may own it.
         return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.checkWrite(file).stream());
     }
 

@@ -55,8 +55,8 @@ final class SourceAddressChecks {
                 Optional<String> error = tested.add(List.of(source, target)) && receivesReplies(source)
                         ? connectError(source, target)
                         : Optional.empty();
-                // The connection from the NAT source address may fail because the backend is down. So report a problem
-                // only if a connection from this host's own address succeeds.
+                // Blame the source address only if an ordinary connection works. Otherwise the backend may just be
+                // down.
                 if (error.isPresent() && Reachability.connectError(target).isEmpty()) {
                     return Optional.of(problem(new Backend(backend.configured(), target, backend.proxy())
                             + " accepts connections from this host, but not from the source address " + source + " ("
@@ -68,11 +68,7 @@ final class SourceAddressChecks {
         return Optional.empty();
     }
 
-    /**
-     * Whether replies to this source address can reach this host. First, the address must be local. (An IPv6 address
-     * becomes local only after duplicate address detection.) Second, the {@code :address-hook} command, if any, must
-     * have routed the address to this host.
-     */
+    /** Whether replies to this source address can reach this host. */
     private boolean receivesReplies(IpAddress source) {
         Settings settings = desired.settings();
         try (RoutingTable routes = new RoutingTable()) {

@@ -15,22 +15,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
-/**
- * Tests whether a backend routes its replies through this host, by sending it a TCP SYN from a simulated client. This
- * also works for a UDP backend, because its closed TCP port replies with an RST.
- *
- * @param port the client's port, which identifies the reply
- */
+/** A TCP SYN from a simulated client. It tests whether a backend routes its replies through this host. */
 record SynProbe(IpAddress client, int port, Endpoint backend) {
 
     private static final int ACK_NUMBER_OFFSET = 8;
     private static final int ROUNDS = 3;
     private static final Duration ROUND_TIMEOUT = Duration.ofMillis(500);
 
-    /**
-     * Whether the packet is the backend's reply to this probe. The probe tests the backend's route to the client, so
-     * only a reply to the client's address counts. A reply to a NAT address would prove nothing about that route.
-     */
+    /** Whether the packet is the backend's reply to this probe. */
     private boolean isAnsweredBy(ByteBuffer packet) {
         ByteBuffer expected = ByteBuffer.allocate(2 * client.bytes().length + 4)
                 .put(backend.address().bytes())
@@ -44,12 +36,10 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
     }
 
     /**
-     * Finds out how backends route their replies to clients. A normal connection cannot show that, because its replies
-     * are addressed to this host, and arrive even if the backend uses another gateway. So this method sends SYNs with
-     * spoofed client addresses, and captures the replies on all interfaces.
+     * Tests the backends' return routes by sending SYNs from spoofed client addresses.
      *
-     * @param probes maps each probe to the interface that leads to its backend. The reply is expected there.
-     * @return the interfaces on which each probe's reply arrived; probes without a reply are absent
+     * @param probes each probe and its outgoing interface
+     * @return for each answered probe, the interfaces that received the reply
      */
     static Map<SynProbe, Set<String>> replyInterfaces(Map<SynProbe, String> probes) {
         Map<SynProbe, Set<String>> arrivals = new HashMap<>();

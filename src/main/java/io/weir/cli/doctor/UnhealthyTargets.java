@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Reports the targets that the running node considers unhealthy. An open port alone does not prove health. */
+/** Reports the targets that fail their health checks. */
 final class UnhealthyTargets {
 
     private static final int MAX_LISTED = 10;
@@ -48,7 +48,7 @@ final class UnhealthyTargets {
         return findings;
     }
 
-    /** Only a warning, because other targets may still work. DataPathChecks reports the case that none does. */
+    /** Builds the warning for a target that fails its health check. */
     private static Finding finding(String proxy, TargetHealthView target) {
         return warning("the backend " + target.targetId() + " of " + proxy + " fails its health check ("
                 + target.lastError() + "): fix the backend, or correct its :health-check");

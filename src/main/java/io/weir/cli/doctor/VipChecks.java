@@ -61,8 +61,7 @@ public record VipChecks(Desired desired, List<IfAddress> addresses) {
             if (local.isPresent()) {
                 String link = local.get().interfaceName();
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on " + link));
-                // Check whether systemd-networkd would remove the VIP. Skip this if keepalived's notify FIFO is
-                // configured, because keepalived() then runs the same check.
+                // Warn if systemd-networkd would remove the VIP. Setups with a keepalived FIFO are checked elsewhere.
                 if (fifo().isEmpty()) {
                     NETWORKD.of(vip, link, HeldVips.hasVrrpSocket()).ifPresent(findings::add);
                 }

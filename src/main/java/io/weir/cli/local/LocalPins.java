@@ -69,8 +69,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.of(() -> {
-            // If the node is running, acquire() fails, and the operator will stop the node. But the VIPs must be moved
-            // away before the node stops, so report any VIPs first.
+            // Complain about VIPs before complaining that the node is running. The operator must move the VIPs first.
             if (!force && PinLock.holderPid(pinPath).isPresent()) {
                 requireNoVips();
             }

@@ -11,10 +11,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/**
- * Prints connections as a table or as one JSON array, a page at a time, so that memory use stays constant. A later page
- * can therefore widen a column, or need an optional column for the first time. A new column causes a new heading.
- */
+/** Prints connections as a table or a JSON array, one page at a time to save memory. */
 public final class ConnectionPrinter {
 
     private static final int GAP = 2;
@@ -132,7 +129,7 @@ public final class ConnectionPrinter {
                 column.visible = column.neededBy.test(rows[i]);
             }
         }
-        vip.visible = !proxy.visible; // rows read from the BPF maps have no proxy name, so show their VIP
+        vip.visible = !proxy.visible; // show the VIP if there is no proxy name
         Column[] needed = columns.stream().filter(column -> column.visible).toArray(Column[]::new);
         List<String[]> lines = new ArrayList<>();
         if (!Arrays.equals(needed, shownColumns)) {

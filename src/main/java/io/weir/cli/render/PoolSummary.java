@@ -26,7 +26,7 @@ final class PoolSummary {
             try {
                 return pools.get();
             } catch (CommandFailure e) {
-                // Older nodes lack this endpoint. To test for that, repeat the request: find() is empty on a 404.
+                // Older nodes answer with 404. Rethrow any other error.
                 if (e.exitCode() != ExitCode.FAILED || node.find("pools").isPresent()) {
                     throw e;
                 }

@@ -17,11 +17,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * Generates drop-in files that stop systemd-networkd from removing Weir's addresses and routes when networkd restarts,
- * for example after an upgrade or {@code netplan apply}. Writing the files is enough: they matter only at a restart,
- * and networkd reads them then.
- */
+/** Generates drop-in files so that systemd-networkd keeps Weir's addresses and routes when it restarts. */
 final class NetworkdDropIns {
 
     /** Matches the paths of the generated drop-ins, relative to /etc. The name weir.conf is left free for operators. */

@@ -103,15 +103,14 @@ public final class SetupFiles {
             isKeyringUnreadable = !attributes.group().equals(SetupHost.group(serviceGroup))
                     || !attributes.permissions().contains(PosixFilePermission.GROUP_READ);
         } catch (IOException absent) {
-            isKeyringUnreadable = false; // the file or the service's group does not exist
+            isKeyringUnreadable = false; // the keyring or group doesn't exist yet
         }
     }
 
     /**
-     * Records that Weir replaces another load balancer on this host.
+     * Records that Weir replaces another load balancer.
      *
-     * @param fixedAddresses this host's static addresses. Using one as a VIP is risky: when the peer becomes VRRP
-     *     master, both hosts would have the address.
+     * @param fixedAddresses this host's static addresses, which are unsafe as VIPs
      */
     SetupFiles replacing(Dialect replaced, List<IpAddress> fixedAddresses) {
         this.replacedProgram = Optional.of(replaced.program());
@@ -165,7 +164,7 @@ public final class SetupFiles {
                 .map(address -> "--source-address: " + address + " belongs to a backend: name a free address");
     }
 
-    /** Whether Weir will run an imported configuration. A node that joins a cluster runs the cluster's instead. */
+    /** Whether Weir will run a configuration imported from another load balancer. */
     private boolean servesImportedFile() {
         return replacedProgram.isPresent() && keys.isEmpty();
     }

@@ -133,7 +133,7 @@ public final class SetupQuestions {
             if (suspects.isEmpty()) {
                 throw new CommandFailure(ExitCode.USAGE, error.lines());
             }
-            // Several answers could have caused this error. Each time the error repeats, ask for the next one again.
+            // We don't know which answer was wrong, so try each question in turn.
             repeats = error.equals(lastError) ? repeats + 1 : 0;
             lastError = error;
             error.lines().forEach(out::println);

@@ -21,9 +21,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Implements {@code weir setup --undo}: restores the files and services that setup changed ({@link SetupRecord}). First
- * it stops keepalived and BIRD, so that a peer takes over the VIPs. It also moves the node's saved state aside, so that
- * the state cannot override the configuration of a later setup.
+ * Implements {@code weir setup --undo}, which restores the files and services that setup changed. It stops keepalived
+ * and BIRD first, so that a peer takes over the VIPs.
  */
 public final class SetupUndo {
 
@@ -146,8 +145,7 @@ public final class SetupUndo {
             lines.add("If you took the stream block out of nginx's file, put it back, then: systemctl reload nginx");
         }
         Path keepalived = configOf("keepalived");
-        // The undo does not touch a keepalived.conf that the operator wrote. keepalived can thus still move the VIPs
-        // here, because Weir reports ready even if the undo has removed all its proxies.
+        // The operator's own keepalived.conf stays in place, so this host could still become VRRP master.
         if (!record.backups().containsKey(keepalived) && tracksWeir(keepalived)) {
             lines.add("warning: setup did not write " + keepalived
                     + ", so this host can still take the VIPs after the undo."
@@ -165,10 +163,9 @@ public final class SetupUndo {
     }
 
     /**
-     * Undoes the setup. Continues after a failed command, so that the host is not left half restored.
+     * Undoes the setup, continuing even if a command fails.
      *
-     * @param runsCommands false to restore only the configuration files, and leave services and state files alone. Use
-     *     false for files outside /etc, which no service reads
+     * @param runsCommands if false, only the configuration files are restored
      */
     public void run(boolean runsCommands, PrintWriter out) {
         List<String> failures = new ArrayList<>();
@@ -200,10 +197,7 @@ public final class SetupUndo {
         }
     }
 
-    /**
-     * Restores a file by renaming its backup, which keeps the owner and permissions. Do not copy instead: a non-root
-     * user such as "bird" could swap the file for a symlink, and root would then overwrite the link's destination.
-     */
+    /** Restores a file by renaming its backup. Copying would expose root to a symlink attack. */
     private static void restore(Path file, Optional<Path> backup) {
         try {
             if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {

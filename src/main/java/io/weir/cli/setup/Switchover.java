@@ -106,12 +106,7 @@ public final class Switchover {
         return files;
     }
 
-    /**
-     * Throws unless a NAT source address would move with the VIPs in a failover. To move, the address must be listed in
-     * keepalived.conf, or be one that the script {@code weir-vips} can add on the new master.
-     *
-     * <p>Exception: a single host without keepalived never fails over, so it may use any of its own addresses.
-     */
+    /** Checks that a NAT source address can fail over together with the VIPs. */
     private void requireMovable(IpAddress source, Optional<IpAddress> peer) {
         if (vrrpAddresses.contains(source) || (vrrp.isEmpty() && peer.isEmpty() && network.hasAddress(source))) {
             return;

@@ -14,11 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/**
- * Decides which nodes check each target, if the configuration limits the number of checkers per target. Nodes share
- * this work only if they have the same targets, checks and limit. A node that matches no peer runs all its checks
- * itself.
- */
+/** Divides the health checks among nodes that have the same configuration. */
 final class CheckAssignment {
 
     private static final long NOT_SHARED = 0;
@@ -63,7 +59,7 @@ final class CheckAssignment {
         return fingerprint != before;
     }
 
-    /** Hashes the target and check as text, because {@code hashCode()} differs between processes. */
+    /** Returns a hash that is the same on every node. */
     private static long fingerprint(ProxyTarget target, HealthCheck check) {
         byte[] text =
                 (target.proxy() + "\n" + target.endpoint() + "\n" + check.identity()).getBytes(StandardCharsets.UTF_8);
@@ -123,7 +119,7 @@ final class CheckAssignment {
         if (check == null) {
             return 0;
         }
-        // In the worst case, each check runs until its timeout, and the next one waits for the following interval.
+        // Worst case: each check takes its full timeout, rounded up to whole intervals.
         long intervals = Math.ceilDiv(
                 check.timeout().toMillis(), Math.max(1, check.interval().toMillis()));
         Duration allChecks = check.interval().multipliedBy(intervals * check.healthyThreshold());

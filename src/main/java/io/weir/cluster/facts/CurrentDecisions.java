@@ -59,9 +59,8 @@ final class CurrentDecisions {
     }
 
     /**
-     * Prepares this node's drains and other operator decisions for sending to its peers. They may be outdated: for
-     * example, a peer may have cancelled a drain while this node was down. So they get the oldest possible timestamp,
-     * which lets any change on a peer override them.
+     * Converts this node's operator decisions, such as drains, for sending to peers. They may be outdated, so they get
+     * timestamp 0 and lose any conflict.
      */
     static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
         HybridTime oldest = new HybridTime(0, 0, self);

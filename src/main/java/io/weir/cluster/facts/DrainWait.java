@@ -19,11 +19,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Exchanges connection counts with the peers, so that a drain can wait for the connections on all nodes. The total is
- * too high if two nodes count one connection, as in asymmetric routing or for a few seconds after a failover.
- *
- * <p>When a peer dies or leaves, its connections stay open, but nobody reports them. This class therefore keeps the
- * peer's last count until shortly after other nodes have taken the connections over.
+ * Counts a draining target's connections across the whole cluster. The total may be too high, because two nodes can
+ * count the same connection.
  */
 public final class DrainWait {
 
@@ -73,8 +70,8 @@ public final class DrainWait {
     }
 
     /**
-     * Sets how often the nodes count their connections. After a peer dies, drains wait at least two such intervals.
-     * This gives other nodes time to take over the peer's connections and include them in their counts.
+     * Makes drains wait at least two intervals after a peer dies, so that the other nodes have time to update their
+     * connection counts.
      */
     public void setCountInterval(Duration interval) {
         holdMs = Math.max(MIN_HOLD_MS, 2 * interval.toMillis());
@@ -84,7 +81,7 @@ public final class DrainWait {
         hasUnclaimedFlows = predicate;
     }
 
-    /** Restores the drains after a restart. Peers may still have connections, so drains give them time to rejoin. */
+    /** Resumes the drains after a restart, allowing time for the peers to rejoin. */
     void restore(Set<NodeId> peers, Conditions conditions, long now) {
         participants = peers;
         if (isShared) {
@@ -95,7 +92,7 @@ public final class DrainWait {
         }
     }
 
-    /** Adds a peer. Drains wait for the peer's connections too, unless the peer has drain sharing turned off. */
+    /** Starts counting this peer's connections to draining targets. */
     void peerUp(NodeId id) {
         livePeers.put(id, true);
         departed.remove(id);
@@ -113,10 +110,7 @@ public final class DrainWait {
         removePeer(id, now + holdMs);
     }
 
-    /**
-     * Handles a peer's clean shutdown. The peer's connections may still be open, so drains must wait until other nodes
-     * have taken them over. The takeover starts {@link Replication#LEAVE_GRACE} after the shutdown.
-     */
+    /** Handles a peer's clean shutdown. Keeps counting its connections until other nodes have taken them over. */
     void peerLeft(NodeId id, long now) {
         removePeer(id, now + Replication.LEAVE_GRACE.toMillis() + holdMs);
     }

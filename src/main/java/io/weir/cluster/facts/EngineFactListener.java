@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Passes target state from peers to the engine and the local health checks. The callbacks must not block. */
+/** Notifies this node when a peer changes the state of a target. The callbacks must not block. */
 public record EngineFactListener(
         NodeId self, Function<NodeId, String> names, Consumer<ClusterUpdate> engine, Supplier<LocalChecks> checks) {
 

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  */
 public final class FactExchange {
 
-    /** Peers ignore our failed checks until they learn that we enabled health sharing. Resend after this delay. */
+    /** When health sharing starts, peers may miss our first reports. We repeat them after this delay. */
     private static final long REPEAT_FAILURES_MS = 1_000;
 
     private final long interval;
@@ -77,10 +77,9 @@ public final class FactExchange {
     }
 
     /**
-     * Restores the saved target state after a restart. Call this before any other method. The state takes effect when
-     * {@link #setTargets} is first called. If a peer has newer state, the peer's state wins.
+     * Restores the saved state after a restart. Must be called first.
      *
-     * @param draining the peers that unfinished drains must wait for
+     * @param draining the peers that may still have connections to draining targets
      */
     public void restore(
             Map<FactKey, SharedFact> stored, Conditions conditions, Set<NodeId> draining, ClockReading clock) {
@@ -148,9 +147,9 @@ public final class FactExchange {
     }
 
     /**
-     * Sends an operator's decision about a target to all nodes. It overrides the stored state and the health checks.
+     * Applies a manual change, such as a drain, on every node.
      *
-     * @return false if nothing was sent, because the cluster does not share such decisions or the store is full
+     * @return false if the change could not be shared
      */
     public boolean broadcast(Decision decision, ClockReading clock) {
         FactKey key = new FactKey(decision.target(), decision.kind());
@@ -179,10 +178,9 @@ public final class FactExchange {
     }
 
     /**
-     * Sets which kinds of target state this node shares with its peers, such as health or drains. If a kind is turned
-     * off, its shared state is discarded.
+     * Sets what this node shares with its peers, such as health or drains.
      *
-     * @param localState supplies this node's target state. It is called after sharing starts, so that no change is missed
+     * @param localState the state of this node's targets. It is read after sharing starts, so that no change is missed
      */
     public void setSharing(Sync sync, Supplier<Conditions> localState, ClockReading clock) {
         Set<Kind> before = shared;
@@ -279,8 +277,7 @@ public final class FactExchange {
             applyLocally(store.configuredFacts(_ -> true));
         }
         if (clock.nowMs() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // Health sharing was enabled on this node a moment ago. Peers that did not know this yet have ignored the
-            // node's reports of failed checks. By now they all know, so resend the reports.
+            // Peers may have ignored our first failure reports just after sharing was enabled, so send them again.
             repeatFailuresAt = Long.MAX_VALUE;
             onDecisions(conflicts.overruledFailures(), clock);
         }

@@ -26,20 +26,18 @@ sealed interface FactFrame {
     record Facts(List<AgedFact> entries) implements FactFrame {}
 
     /**
-     * A target's health, circuit or drain state. The state expires some time after all nodes have removed the target.
+     * A target's state, with an age so that removed targets can expire.
      *
-     * @param ageMs how long ago the target was last seen in any node's configuration; 0 if the sender still has it
+     * @param ageMs the time since the target was removed, or 0 if the sender still uses it
      */
     record AgedFact(FactKey key, SharedFact fact, long ageMs) {}
 
     /**
-     * Asks a peer to synchronize the state of the targets, such as their health and drains.
+     * Summarizes the sender's state, so that a peer can reply with what differs.
      *
-     * @param kinds the kinds of state that the sender shares
-     * @param checksHash a hash of the sender's health check settings. Nodes with equal hashes divide the checks among
-     *     themselves. 0 if the sender runs all checks itself
-     * @param unconfirmed entries that are about to expire on the sender. To keep an entry alive, a peer that still uses
-     *     the entry's target sends the entry back
+     * @param kinds what the sender shares, such as health or drains
+     * @param checksHash identifies the sender's health check settings; 0 if checks are not shared
+     * @param unconfirmed keys that are about to expire; the peer resends those still in use
      */
     record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checksHash, List<FactKey> unconfirmed)
             implements FactFrame {
@@ -57,15 +55,10 @@ sealed interface FactFrame {
     /** Asks the peer for the target state in certain hash buckets. Bit n of the mask selects bucket n. */
     record BucketRequest(long buckets) implements FactFrame {}
 
-    /**
-     * Ends the response to a synchronization request ({@link Digest}).
-     *
-     * @param checksHash the hash of the requester's health check configuration, copied from the request. If that
-     *     configuration has changed in the meantime, the requester synchronizes again
-     */
+    /** Ends the response to a {@link Digest} request. {@code checksHash} is copied from the request. */
     record Done(long checksHash) implements FactFrame {}
 
-    /** Carries the sender's health check results that contradict the cluster's shared health state. */
+    /** Health check results on which the sender disagrees with the cluster. */
     record Results(List<Decision.Checked> entries) implements FactFrame {}
 
     record Counts(List<Count> counts) implements FactFrame {}

@@ -29,7 +29,7 @@ final class FactPeers {
     private static final long SYNC_RETRY_MS = 1_000;
 
     private static final class Peer {
-        private boolean synced; // this node has fetched the peer's target state
+        private boolean synced; // we have fetched this peer's state
         private boolean knowsChecks; // the peer knows this node's current health check configuration
         private long requestedAt;
     }

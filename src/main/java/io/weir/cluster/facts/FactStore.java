@@ -14,12 +14,10 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Stores "facts": the health, circuit breaker and drain states that the nodes share. This includes facts about targets
- * that are configured only on peers.
+ * Stores the target state that the nodes share: health, circuit breakers and drains.
  *
- * <p>When a target is removed from all nodes, its facts are kept for a while, in case it is added again. After 6 sync
- * intervals ({@code :push-pull-interval-ms}), the nodes stop sending these facts. After 12, they delete them. The gap
- * ensures that a node does not get a deleted fact back from a peer.
+ * <p>A target's state expires some time after all nodes have removed the target. Nodes stop sending it well before they
+ * delete it, so that a peer cannot bring it back.
  */
 final class FactStore {
 
@@ -138,7 +136,7 @@ final class FactStore {
         }
     }
 
-    /** Lists the entries that will soon expire, unless a peer confirms that their targets are still configured. */
+    /** Returns the keys that are about to expire. */
     List<FactKey> unconfirmed(long now) {
         return entries.values().stream()
                 .filter(entry -> ageMs(entry, now) >= CONFIRM_AFTER_INTERVALS * interval)

@@ -31,7 +31,7 @@ record FactWriter(ByteBuffer out) {
 
     static final int BASE_VERSION = 2;
 
-    /** The version of frames with health overrides or health check results. Older nodes drop these frames. */
+    /** Version 3 adds health overrides and check results. Older nodes drop such frames. */
     static final int EXTENDED_VERSION = 3;
 
     static final int MAX_FRAME_BYTES = 60_000;

@@ -12,11 +12,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Finds targets that pass their health check on one node but fail it on another. This is only for diagnosis.
- *
- * <p>To reveal such conflicts, nodes report every second where their own results differ from the shared health state.
- */
+/** Finds targets that are healthy on one node but unhealthy on another. For diagnosis only. */
 final class HealthConflicts {
 
     /** The maximum number of check results per message, chosen to fit into one frame. */

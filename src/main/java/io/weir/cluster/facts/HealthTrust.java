@@ -14,13 +14,8 @@ import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
 /**
- * Decides which health reports this node trusts. An operator's reports are always trusted.
- *
- * <p>A peer may report a target as unhealthy, and then die or stop checking the target. That peer will never report a
- * recovery. So its report is no longer trusted, and a passed check on any node replaces it.
- *
- * <p>In a cluster of mixed versions, older nodes differ in two ways. They always trust the latest check result, and
- * they also report circuit breakers that were opened by failed checks.
+ * Decides which health reports to trust. A peer's check result is trusted only while that peer is alive and still
+ * checks the target. An operator's reports are always trusted.
  */
 final class HealthTrust {
 
@@ -58,7 +53,7 @@ final class HealthTrust {
         recheckAllUntrusted();
     }
 
-    /** Stops using the peers' health data. Removes overrides that were set on peers, and rechecks targets locally. */
+    /** Turns health sharing off. From now on, only this node's own checks and overrides count. */
     void stopSharing() {
         local.clear();
         Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);

@@ -53,10 +53,9 @@ final class LocalDecisions {
     }
 
     /**
-     * Converts a local change, such as a drain, to an update for the peers. Returns empty if they need no update.
+     * Decides what to tell the peers about a local event, such as a drain. Returns empty if there is nothing new.
      *
-     * @param current the target's current state in the cluster
-     * @param reportsHealthy whether to report a healthy target for which the cluster has no health state yet
+     * @param reportsHealthy if false, an initial "healthy" result is not sent
      */
     Optional<SharedFact> toFact(
             Decision decision,
@@ -85,12 +84,10 @@ final class LocalDecisions {
     }
 
     /**
-     * Stores a health check result, and returns whether to send it to the peers.
+     * Stores a health check result, and returns whether to send it to the peers. A node's first check must not overrule
+     * a trusted peer's failure report.
      *
-     * <p>A newly started node must not overrule a trusted peer's "unhealthy" report with its very first check. So if
-     * there is such a report, a passed check is sent only if this node's previous check failed.
-     *
-     * @param failure the cluster's "unhealthy" report on the target, or null
+     * @param failure the cluster's current failure report for the target, or null
      */
     private boolean recordCheck(
             Decision.Checked checked, @Nullable Health failure, BiPredicate<Health, ProxyTarget> isTrusted) {
@@ -162,10 +159,7 @@ final class LocalDecisions {
         return drained.timeout().compareTo(MAX_TIMEOUT) > 0 ? MAX_TIMEOUT : drained.timeout();
     }
 
-    /**
-     * Discards this node's earlier "healthy" check results for the given targets, which a peer has since reported as
-     * failed. Returns the targets that had such a result.
-     */
+    /** Discards any "healthy" results for these targets. Returns the affected targets. */
     Set<ProxyTarget> forgetHealthy(Set<ProxyTarget> unhealthy) {
         Set<ProxyTarget> discarded = new HashSet<>(unhealthy);
         discarded.removeIf(target ->
@@ -174,10 +168,7 @@ final class LocalDecisions {
         return discarded;
     }
 
-    /**
-     * A peer may report a target as healthy without vouching for it, for example because it has stopped checking.
-     * Returns this node's failed checks of such targets, which override the peer's report.
-     */
+    /** Finds targets that a peer only assumes to be healthy, but that failed our own check. Returns our results. */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

@@ -139,8 +139,7 @@ final class Acceptor implements AutoCloseable {
         LinkKey key = new LinkKey(session.peer().bootId(), session.kind());
         AcceptedConnection incoming = new AcceptedConnection(channel, session, context);
         Optional.ofNullable(connections.put(key, incoming)).ifPresent(AcceptedConnection::closeAndWait);
-        // Removing a cluster key closes the registered connections that use it. This connection was registered only
-        // just now, so check that its key was not removed during the handshake.
+        // The cluster key may have been removed during the handshake, so check it again.
         if (!context.security().get().allows(session)) {
             incoming.close();
         }
@@ -161,7 +160,7 @@ final class Acceptor implements AutoCloseable {
         return connections.values().stream().map(AcceptedConnection::session);
     }
 
-    /** Closes the listener and its sessions. Joins the accept thread, as the port may stay in use until it ends. */
+    /** Closes the listener and its sessions, and waits for the port to be released. */
     @Override
     public void close() {
         Dialer.closeQuietly(server);

@@ -59,8 +59,7 @@ record Dialer(IpAddress bind, LinkContext context) {
             return new DialedConnection(channel, context.admit(session, remote.getAddress()), context.refusals());
         } catch (RefusedLinkException refused) {
             closeQuietly(channel);
-            // Count the failed handshake, with two exceptions. A truncated handshake may only mean that the peer is
-            // stopping or overloaded. WRONG_NODE was already counted by requireIntendedPeer().
+            // Count the failure, unless the peer simply hung up or we have counted it already.
             if (refused.refusal() != LinkRefusal.TRUNCATED && refused.refusal() != LinkRefusal.WRONG_NODE) {
                 context.refusals().add(refused.refusal(), "the node at " + address);
             }

@@ -74,12 +74,11 @@ record Handshake(
     }
 
     /**
-     * Runs the handshake on the side that accepted the connection.
+     * Runs the server side of the handshake.
      *
-     * @param nonces the nonces of earlier callers, to detect replays
-     * @param onVerified called during the key exchange, as soon as the caller has proved that it has the key
-     * @throws RefusedLinkException if the caller fails the handshake
-     * @throws DeclinedLinkException if the caller has the key but meant to reach a different node
+     * @param onVerified runs as soon as the client is authenticated
+     * @throws RefusedLinkException if the handshake fails
+     * @throws DeclinedLinkException if the client wanted a different node
      */
     Session accept(RecentNonces nonces, Runnable onVerified, InputStream in, OutputStream out) throws IOException {
         Hello hello = Hello.read(in);

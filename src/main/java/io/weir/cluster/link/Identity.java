@@ -18,15 +18,12 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * A node's identity and capabilities, sent encrypted when two nodes connect.
+ * A node's description of itself, sent when two nodes connect. New fields must go at the end of the message, where
+ * older versions ignore them.
  *
- * <p>{@link #bytes} defines the wire format. Two flag bytes hold the capabilities; older versions may omit them. The
- * receiver ignores trailing bytes, so that later versions can add fields.
- *
- * @param bootId a random id that changes whenever the node's process restarts
- * @param uptime the node's uptime. A start time would be unreliable, because the hosts' clocks differ
- * @param hostName the name to show if the node's id is auto-generated; empty if the name is unsafe to print
- * @param readiness the node's readiness for a failover, at the time of the handshake
+ * @param bootId a random id that changes on every restart
+ * @param hostName the name to display, if any
+ * @param readiness whether the node could take over a VIP when it connected
  */
 public record Identity(
         NodeId node,
@@ -37,7 +34,7 @@ public record Identity(
         Readiness readiness,
         Set<Capability> capabilities) {
 
-    /** A kind of replicated data that a node can decode. Bit values above 0xff are sent in the second flag byte. */
+    /** An optional feature of the replication protocol. */
     public enum Capability {
         SPLICING(1),
         SOURCE_NAT(4),
@@ -54,11 +51,10 @@ public record Identity(
     }
 
     /**
-     * A node's readiness for a VIP failover.
+     * A node's readiness to take over a VIP. The lists hold hashes of peer names.
      *
-     * @param isUnready whether the node is unable to take a VIP
-     * @param owners the {@link #nameHash name hashes} of the peers that have replicated flows to the node
-     * @param incomplete the name hashes of the live peers that have not finished replicating their flows to it
+     * @param owners the peers that have sent flows to the node
+     * @param incomplete the peers that have not sent all their flows yet
      */
     public record Readiness(boolean isUnready, List<Integer> owners, List<Integer> incomplete) {
 

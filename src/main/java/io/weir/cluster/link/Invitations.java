@@ -53,7 +53,7 @@ public final class Invitations {
         if (!token.matches("\\p{XDigit}{64}")) {
             throw new IllegalStateException("invalid token: 'weir cluster invite' prints one of 64 hexadecimal digits");
         }
-        // Derive the keys before connecting, because the inviting node's handshake timeout starts with the connection.
+        // Key derivation takes time, so do it before connecting.
         LinkSecurity security = new LinkSecurity(Keyring.parse("the token", token), true);
         Socket socket = new Socket();
         try (socket) {

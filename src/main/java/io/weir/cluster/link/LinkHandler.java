@@ -24,16 +24,13 @@ public interface LinkHandler {
     /** Which node an outgoing connection reached. The connection is kept only for {@code WANTED}. */
     enum DialResult {
         WANTED,
-        /**
-         * This node reached a known member at an address that the member does not advertise, such as a VIP. Links use
-         * only advertised addresses, so this node closes the connection. That does not count as an error.
-         */
+        /** We reached a known member through an alias, such as a VIP. This is not an error. */
         MEMBER_ELSEWHERE,
         /** This node connected to a peer's address, but a different node answered. */
         WRONG_NODE
     }
 
-    /** Decides whether to keep a connection that this node opened without knowing which node would answer. */
+    /** We dialed an address, and {@code peer} answered. Returns whether we want this connection. */
     default DialResult checkDialed(PeerAddress dialed, Identity peer) {
         return DialResult.WANTED;
     }

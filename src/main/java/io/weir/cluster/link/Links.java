@@ -146,10 +146,7 @@ public final class Links implements AutoCloseable {
         return controlLink(address).flatMap(OutgoingLink::failure);
     }
 
-    /**
-     * Whether the last connection attempt showed that the peer is unreachable or rejects this node. A handshake timeout
-     * does not count, because the peer may just be slow. False while the first attempt is still running.
-     */
+    /** True if the peer is known to be unreachable or has rejected us. False if it is merely slow. */
     public boolean isUnavailable(PeerAddress address) {
         return controlLink(address).filter(OutgoingLink::isUnavailable).isPresent();
     }

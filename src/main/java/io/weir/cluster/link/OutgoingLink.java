@@ -11,11 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends frames of one kind to one address, without ever blocking the caller. If the connection breaks, queued frames
- * are lost and the link reconnects. The caller learns of the loss from {@link Listener#down} or a missing answer.
+ * Sends frames to one peer without blocking the caller. If the connection breaks, the link drops its queued frames and
+ * reconnects.
  *
- * <p>TCP would take minutes to detect a crashed peer. So while the link has traffic, it also pings the peer, at most
- * twice a second. It closes the connection if a ping is not answered within {@link #TIMEOUT_MILLIS}.
+ * <p>The link pings the peer, because TCP takes minutes to notice a crash.
  */
 public final class OutgoingLink implements AutoCloseable {
 
@@ -54,10 +53,7 @@ public final class OutgoingLink implements AutoCloseable {
     private volatile boolean unavailable;
     private UUID peerBootId = new UUID(0, 0);
 
-    /**
-     * @param persistent if true, the link stays connected and refuses frames while it is down; if false, it connects
-     *     when there is a frame to send
-     */
+    /** @param persistent true to stay connected, false to connect on demand */
     OutgoingLink(DialTarget destination, LinkKind kind, boolean persistent, Dialer dialer, Listener listener) {
         this.destination = destination;
         this.kind = kind;

@@ -10,9 +10,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Limits the number of incoming connections that are still in their handshake. At the limit, it closes the oldest
- * unauthenticated connection, which is unlikely to be a real peer, as peers finish quickly. Connections from known
- * peers' addresses are counted separately, so that a flood from other addresses cannot evict them.
+ * Limits concurrent incoming handshakes by closing the oldest unauthenticated one. Known peers have a separate limit,
+ * so that a flood cannot lock them out.
  */
 final class PendingHandshakes {
 

@@ -4,10 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 
-/**
- * The answer to {@link Hello}. It is unencrypted and contains {@code WEIR}, the version (1 byte), the result code (1),
- * the id of the chosen key (8) and a nonce (32). Connections without encryption always use version 1.
- */
+/** The server's unencrypted response to {@link Hello}. */
 record Reply(byte version, Verdict verdict, long keyId, byte[] nonce) {
 
     /** The result code. Refusals are not authenticated, so an attacker could forge one. */
@@ -15,7 +12,7 @@ record Reply(byte version, Verdict verdict, long keyId, byte[] nonce) {
         ACCEPTED,
         /** The two nodes have no key in common, or only one of them uses encryption. */
         NO_KEY,
-        /** The connecting node's protocol version is too old. Version 1 nodes show this code as "unknown version". */
+        /** The connecting node's protocol version is too old. */
         TOO_OLD
     }
 

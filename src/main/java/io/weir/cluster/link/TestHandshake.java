@@ -55,7 +55,7 @@ public final class TestHandshake {
 
     static Session handshake(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         socket.setSoTimeout(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
-        // The remote node would connect back to the address that we announce. Prevent that by giving its own address.
+        // Announce the remote node's address as ours, so that it does not connect back to us.
         Identity self = new Identity(PROBE_ID, UUID.randomUUID(), address, Duration.ZERO);
         Handshake.IdentityProvider provider =
                 node -> new Identity(PROBE_ID, self.bootId(), node.address(), self.uptime());

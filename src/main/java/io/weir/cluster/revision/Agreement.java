@@ -19,12 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * Makes all nodes run the same revision of the configuration. Not thread-safe.
+ * Makes all nodes run the same configuration revision. Not thread-safe.
  *
- * <p>A node that proposes a revision asks each live peer to check it. A peer that agrees will not agree to another
- * proposal until this one is decided. When all peers have agreed, the proposer commits the revision by storing it. Each
- * node regularly reports which revisions it has, and the other nodes fetch any that they lack. All nodes therefore end
- * up with the same {@link History}, even after a lost frame, a crash or a partition.
+ * <p>A new revision is committed once every live peer has agreed. Nodes that miss it fetch it later.
  */
 public final class Agreement {
 
@@ -47,23 +44,23 @@ public final class Agreement {
     }
 
     /**
-     * The result of a configuration change that the cluster has accepted.
+     * The result of a configuration change.
      *
-     * @param stranded each proxy's number of connections to removed targets, summed over all nodes
-     * @param nodes the number of nodes that checked the revision
-     * @param failures the errors of nodes that accepted the revision but failed to apply it
-     * @param timedOut the peers that did not report their result in time
+     * @param stranded the number of connections to removed targets, by proxy
+     * @param nodes how many nodes validated the change
+     * @param failures the errors from applying it
+     * @param timedOut the peers that did not respond
      */
     public record Outcome(
             Header revision, Map<String, Long> stranded, int nodes, List<String> failures, List<String> timedOut) {}
 
     /**
-     * An immutable snapshot of this node's configuration revisions, for other threads.
+     * An immutable snapshot of this node's revisions.
      *
-     * @param deadline when the newest revision will be rolled back, unless an operator confirms it
-     * @param behind a status message, present while this node must still fetch revisions from a peer
-     * @param hasFitPeer whether at least one peer can take over the VIPs
-     * @param isCatchingUp whether a peer has newer revisions. If so, alerts based on this snapshot may be outdated
+     * @param deadline when an unconfirmed revision will be rolled back
+     * @param behind a status message, if revisions are missing here
+     * @param hasFitPeer whether a peer can take over the VIPs
+     * @param isCatchingUp whether a peer has newer revisions
      */
     public record View(
             History history,
@@ -108,7 +105,7 @@ public final class Agreement {
         this.peers = peers;
     }
 
-    /** Proposes a revision to the cluster. After a {@link RefusedException}, no node has applied it. */
+    /** Asks all nodes to apply a new configuration. If any node refuses, none applies it. */
     public CompletableFuture<Outcome> propose(Revision revision, boolean isDryRun, long now) {
         tick(now);
         ConfigFrame.Check check = new ConfigFrame.Check(revision, isDryRun);
@@ -166,7 +163,7 @@ public final class Agreement {
         tick(now);
     }
 
-    /** Votes on a peer's proposed revision. If its parent revision is unknown here, refuses or does not reply. */
+    /** Votes on a peer's proposed revision. */
     private void onCheck(NodeId from, ConfigFrame.Check check) {
         Revision revision = check.revision();
         if (promise.equals(Optional.of(new Promise(from, revision)))) {

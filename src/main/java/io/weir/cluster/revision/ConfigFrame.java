@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
 public sealed interface ConfigFrame {
 
     /**
-     * A node's configuration status, sent every second and after each change. An absent id is sent as an empty string.
+     * Tells the peers which configuration revisions this node has. An empty string means "none".
      *
-     * @param stored the ids of the revisions that the node has stored
-     * @param refused the id of a revision that the node cannot run or store
-     * @param proposed the id of the node's pending proposal
-     * @param isUnready true if the node cannot take over a VIP, for example because it is not ready or is leaving
+     * @param refused the revision that this node has rejected
+     * @param refusal the reason for rejecting it
+     * @param proposed the revision that this node is proposing
+     * @param isUnready true if this node cannot take over a VIP
      */
     record Status(
             Set<String> stored, String running, String refused, String refusal, String proposed, boolean isUnready)

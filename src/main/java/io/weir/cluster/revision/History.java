@@ -82,8 +82,8 @@ public record History(Map<String, Header> byId) {
     }
 
     /**
-     * Returns the configuration revisions that lost a conflict between nodes. A revision is omitted if an operator has
-     * acknowledged its loss, or if a winning revision has the same text.
+     * When two nodes make conflicting changes, only one wins. Returns the losing revisions that no operator has
+     * acknowledged yet.
      */
     public List<Header> lost() {
         List<Header> chain = chain();
@@ -93,8 +93,7 @@ public record History(Map<String, Header> byId) {
         Set<String> settled = byId.values().stream()
                 .flatMap(header -> header.discards().stream())
                 .collect(Collectors.toSet());
-        // Do not report conflicts that the operator has already acknowledged ("settled"). Match a node's initial
-        // revision by its text as well as its id, because reinstalling the node gives that revision a new id.
+        // Reinstalling a node gives its first revision a new id, so match first revisions by their text too.
         Set<String> settledFirstTexts = byId.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::baseHash)
@@ -114,24 +113,23 @@ public record History(Map<String, Header> byId) {
     }
 
     /**
-     * Whether a node's initial revision, {@code first}, equals a revision in {@code chain} apart from its access lists.
-     * Lists can differ harmlessly: a reinstalled node may have newer ones, and older Weir versions store none.
+     * Whether {@code first} equals a revision in {@code chain}, ignoring access lists. The lists can differ harmlessly
+     * after a reinstall or an upgrade.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // Do not ignore the access lists when comparing two initial revisions that both contain lists.
+                // If both are initial revisions with access lists, different lists are a real conflict.
                 .filter(winner -> chain.size() > 1 || !first.isFirstWithLists() || !winner.isFirstWithLists())
                 .anyMatch(winner -> first.baseHash().equals(winner.baseHash()));
     }
 
     /**
-     * Guesses whether {@code header} is an ancestor of the oldest revision in {@code chain}. The revisions between the
-     * two may be damaged or deleted, so this compares revision numbers instead of following parent links.
+     * Guesses from revision numbers whether {@code header} is an ancestor of {@code chain}. Parent links may be
+     * missing.
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // A lower number suggests an ancestor. But once old revisions have been pruned, a conflicting branch can have
-        // low numbers too. The creation time tells them apart: an ancestor cannot be newer than its descendant.
+        // A revision created after "oldest" cannot be its ancestor, even with a lower number.
         boolean isNewerChange = chain.size() >= retention(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().timeMs() > oldest.origin().timeMs();
@@ -153,10 +151,7 @@ public record History(Map<String, Header> byId) {
         return Math.clamp(MAX_TOTAL_BYTES / head.size(), MIN_KEPT, MAX_KEPT);
     }
 
-    /**
-     * Returns the highest revision number that may be pruned. Revisions that {@link #lost lost a conflict} are never
-     * pruned.
-     */
+    /** Returns the highest revision number that is safe to delete. */
     int pruneLimit() {
         int limit = head().map(head -> head.number() - retention(head)).orElse(0);
         return limit <= 0

@@ -127,7 +127,7 @@ public final class LocalRevisions {
         }
     }
 
-    /** Applies the newest revision. If that fails, tries its ancestors that are newer than the running one. */
+    /** Applies the newest configuration revision that works. */
     void applyNewest(long now) {
         if (now >= repairAt) {
             repairAt = now + REPAIR_INTERVAL_MS;
@@ -156,8 +156,8 @@ public final class LocalRevisions {
     }
 
     /**
-     * Lists the configuration revisions that this node may run, newest first. The newest may need the operator's
-     * confirmation by a deadline. If the deadline has passed, this method omits the revision and tries to roll it back.
+     * Lists the revisions that this node may run, newest first. Also rolls back a revision that was not confirmed in
+     * time.
      */
     private List<Header> candidates(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {
@@ -213,7 +213,7 @@ public final class LocalRevisions {
     /** Applies configuration revisions to the running node. */
     public interface Runner {
 
-        /** Checks whether the node can apply a revision. A dry run also counts the connections to removed targets. */
+        /** Checks whether the node can apply a revision. */
         Verdict check(Revision revision, boolean isDryRun);
 
         /** Applies a revision. On failure, the node keeps its previous configuration and the error is returned. */

@@ -45,14 +45,11 @@ public record Revision(Header header, String encoded) {
     /**
      * A revision's metadata.
      *
-     * @param parent the id of the preceding revision; empty for an initial revision
-     * @param textHash a hash of the configuration text, including its embedded access lists
-     * @param baseHash for an initial revision, a hash of the text without the access lists. For later revisions,
-     *     the same value as {@code textHash}
-     * @param isFirstWithLists whether this is an initial revision with embedded access lists
-     * @param confirmSeconds the time limit for confirming the revision before it is rolled back; 0 means no limit
-     * @param discards the ids of conflicting revisions that an operator has agreed to discard
-     * @param size the length of the revision including its header, in characters
+     * @param parent the previous revision's id; empty for a first revision
+     * @param baseHash like {@code textHash}, but ignores the access lists of a first revision
+     * @param confirmSeconds the time until an automatic rollback; 0 for never
+     * @param discards the ids of revisions that an operator has discarded
+     * @param size the total length in characters
      */
     public record Header(
             String id,

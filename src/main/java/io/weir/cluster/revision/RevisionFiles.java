@@ -198,8 +198,7 @@ public final class RevisionFiles implements RevisionStore {
                     .toList()) {
                 write(revision);
                 unwritten.remove(revision.id());
-                // An unconfirmed revision is rolled back after a timeout, which counts from its file's modification
-                // time. Backdate the file, so that writing it late does not extend the timeout.
+                // Backdate the file, because the rollback timeout starts at its modification time.
                 Files.setLastModifiedTime(
                         directory.resolve(revision.id()),
                         FileTime.fromMillis(storedAt.getOrDefault(revision.header(), 0L)));
@@ -229,9 +228,10 @@ public final class RevisionFiles implements RevisionStore {
     }
 
     /**
-     * Records which configuration revision is running.
+     * Records which revision is running.
      *
-     * @param unresolved the host names that currently fail to resolve; the next startup tolerates their failure
+     * @param unresolved the host names that DNS cannot resolve at present. The next startup does not require them to
+     *     resolve
      */
     public void markRunning(Revision revision, Set<String> unresolved) {
         Optional<Revision> parent = history().get(revision.header().parent()).flatMap(header -> find(header.id()));

@@ -37,7 +37,7 @@ public interface RevisionStore {
 
     Optional<String> lastRun();
 
-    /** Rescans for deleted revision files, and retries failed writes. Returns whether {@link #list} changed. */
+    /** Tries to restore missing revision files. Returns whether the list of revisions changed. */
     boolean repair();
 
     /** Lists the configuration revisions to try at startup, in order of preference. */
@@ -46,8 +46,8 @@ public interface RevisionStore {
         Optional<Header> newest = history.head()
                 .map(head ->
                         isOverdue(head, wallMs) ? history.get(head.parent()).orElse(head) : head);
-        // fallback() is present if the newest revision failed to apply. In that case, prefer the revision that last
-        // ran. Both lastRun() and fallback() record its id, but a full disk can leave fallback() out of date.
+        // If the newest revision failed to apply, prefer the one that ran last. Take its id from lastRun(), because a
+        // full disk can leave fallback() out of date.
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)

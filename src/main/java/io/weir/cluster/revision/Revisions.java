@@ -21,9 +21,9 @@ public interface Revisions {
     record Draft(String name, String text, Optional<String> parent, int confirmSeconds) {}
 
     /**
-     * @param parent the id of the revision that the change is compared with
-     * @param effects how the change affects traffic. The number of affected connections is included only in a dry run
-     * @param isNew false if the proposed configuration text equals the text of the current revision
+     * @param parent the id of the revision before the change
+     * @param effects how the change affects traffic
+     * @param isNew whether the configuration text changed
      */
     record Result(String message, String parent, List<Change> changes, List<String> effects, boolean isNew) {}
 

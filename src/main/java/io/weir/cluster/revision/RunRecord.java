@@ -39,9 +39,8 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
     private static final int BLOCK_BYTES = 4096;
 
     /**
-     * @param textHash the hash of the revision's text
-     * @param unresolved the host names that did not resolve while the revision was running
-     * @param encoded the serialized revision, or just its zero-padded header if read from {@link RunRecord#onDisk}
+     * @param unresolved the host names that failed to resolve
+     * @param encoded the serialized revision; may be only its header
      */
     public record Entry(String id, String textHash, Set<String> unresolved, String encoded) {
 
@@ -53,7 +52,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
             return verified(encoded);
         }
 
-        /** Rebuilds a lost revision by joining the recorded header and the given configuration text. */
+        /** Rebuilds the revision from its configuration text. Empty if the text does not match. */
         Optional<Revision> withText(String text) {
             return verified(headerOf(encoded) + text);
         }

@@ -274,7 +274,7 @@ public final class EdnReader {
         if (text.isBetweenStrings()) {
             return "a quote is missing before " + Excerpt.of(text.word());
         }
-        // For words such as "1e+" and "a/b/c/d", the exception is not an EdnSyntaxException. Use a generic message.
+        // Prefer our own hint, then the library's syntax error, then a generic message.
         return SyntaxHints.explain(text.word())
                 .orElseGet(() -> error instanceof EdnSyntaxException syntax
                         ? restyle(syntax)

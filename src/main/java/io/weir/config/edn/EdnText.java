@@ -20,10 +20,7 @@ final class EdnText implements Parseable {
 
     private static final Pattern WITH_COMMAS = Pattern.compile("[0-9]{1,3}(?:,[0-9]{3})+(?![0-9])");
 
-    /**
-     * This class scans strings and keywords up to this length itself. The slower edn-java scanner handles longer ones,
-     * up to {@link #MAX_TOKEN}.
-     */
+    /** Strings and keywords longer than this are left to the slower edn-java scanner. */
     private static final int MAX_PLAIN_LENGTH = 100;
 
     /** Any integer with this many digits fits into a long. */
@@ -147,7 +144,7 @@ final class EdnText implements Parseable {
         return text.substring(tokenStart, end);
     }
 
-    /** Whether the current word touches a quote on both sides, like b in "a"b"c". This suggests unescaped quotes. */
+    /** Detects a likely quoting mistake, such as the word {@code hi} in {@code "say "hi" now"}. */
     boolean isBetweenStrings() {
         int end = tokenStart + word().length();
         return tokenStart > 0 && text.charAt(tokenStart - 1) == '"' && end < text.length() && text.charAt(end) == '"';

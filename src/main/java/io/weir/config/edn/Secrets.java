@@ -5,10 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * Identifies secret settings, so that their values stay out of errors, logs and API responses. More people can read
- * that output than can read the configuration file.
- */
+/** Lists the settings whose values must never be shown, such as the API key. */
 public final class Secrets {
 
     public static final Set<String> PATHS = Set.of("settings.admin-api.api-key", "settings.hash-seed");

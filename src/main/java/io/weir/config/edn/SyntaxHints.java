@@ -128,7 +128,7 @@ public final class SyntaxHints {
         return Optional.empty();
     }
 
-    /** Returns an error for each string in the value that spans lines, in file order. */
+    /** Finds strings that are not closed on the line where they start. */
     public static Stream<ConfigFinding> missingQuotes(Edn value) {
         return switch (value) {
             case Edn.Other(String description, int line)

@@ -8,14 +8,14 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The condition of an imported rule.
+ * Tests whether an imported rule applies to a connection.
  *
- * @param keySets lets {@link RuleList} find the rule quickly: a matching connection must match one key in each set. For
- *     example, "server name a or b, and client in 10.0.0.0/8" gives the sets {a, b} and {10.0.0.0/8}
+ * @param keySets server names or client prefixes, used to speed up rule lookup. A connection that passes the test must
+ *     match a key in every set
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
-    /** To save memory, {@link RuleList} does not index a key set with more than this many names or prefixes. */
+    /** Larger key sets are not indexed, to save memory. */
     private static final int MAX_KEYS = 256;
 
     static Condition of(Predicate<Connection> test) {

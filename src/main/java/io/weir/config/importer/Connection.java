@@ -7,10 +7,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A hypothetical connection. The importer runs it through the imported rules to see where they send it.
+ * A sample connection, used to see where the imported rules would send it.
  *
- * @param clients the client's subnet, excluding any smaller subnets that have rules of their own
- * @param name the TLS server name. {@code *.domain} means any subdomain without a rule of its own
+ * @param clients the subnet that the client is in
+ * @param name the TLS server name, which may be a wildcard
  */
 record Connection(ImportedListener listener, Cidr clients, String name) {
 

@@ -142,7 +142,7 @@ public final class Directive {
         affects(effect);
     }
 
-    /** Like {@link #differs(Effect, String)}, but records the difference in behaviour without a warning. */
+    /** Records that Weir will behave differently, without warning the user. */
     void affects(Effect effect) {
         remarks.effects.add(Map.entry(this, effect));
     }

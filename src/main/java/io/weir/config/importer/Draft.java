@@ -24,9 +24,7 @@ final class Draft {
     /**
      * A Weir proxy that the import will generate.
      *
-     * @param listeners every combination of the proxy's addresses, ports and protocols
-     * @param options the proxy's own options; its server pools add more later
-     * @param files maps the path of each imported ACL file to the IP prefixes in that file
+     * @param files the IP prefixes in each imported ACL file
      */
     record Service(
             Directive origin,
@@ -79,8 +77,8 @@ final class Draft {
     }
 
     /**
-     * Returns the wildcard addresses (0.0.0.0, :: or both) that are bound on the listener's port. Ports with different
-     * wildcards need separate proxies, because a proxy serves the same address families on all its ports.
+     * Returns the wildcard addresses (0.0.0.0, :: or both) that are bound on this listener's port. Ports can share a
+     * proxy only if these are the same.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         if (!listener.isWildcard()) {

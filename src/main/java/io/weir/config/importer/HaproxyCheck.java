@@ -109,10 +109,7 @@ final class HaproxyCheck {
         return Math.max(checkMs, Math.min(total, Math.min(interval, HealthCheck.MAX_TIMEOUT_MS)));
     }
 
-    /**
-     * Makes the imported check send a PROXY header exactly when HAProxy would. By default, Weir's check sends one if
-     * client traffic to the checked port has one. :proxy-protocol is set only if this default might be wrong.
-     */
+    /** Makes the health check send a PROXY header exactly when HAProxy would. */
     private void setProxyHeader(Server server, Map<String, String> options, Map<String, String> keys) {
         boolean hasHeader = options.containsKey("send-proxy") || options.containsKey("send-proxy-v2");
         boolean serverSends = options.containsKey("check-send-proxy")

@@ -190,7 +190,7 @@ final class HaproxyReader {
         return words;
     }
 
-    /** Whether the next word is an address. HAProxy expands environment variables in addresses even without quotes. */
+    /** Whether the word that follows {@code words} is an address. */
     private static boolean isAddress(List<String> words) {
         return !words.isEmpty() && words.size() == ADDRESS_INDEX.getOrDefault(words.getFirst(), 0);
     }

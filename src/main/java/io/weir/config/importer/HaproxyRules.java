@@ -17,10 +17,7 @@ final class HaproxyRules {
     private final RuleList<Directive> backends = new RuleList<>();
     private final RuleList<String> servers = new RuleList<>();
 
-    /**
-     * The "accept" rules that could not be imported, with their errors, by HAProxy phase. HAProxy accepts by default,
-     * so losing such a rule is usually harmless. Its error is reported only if a "reject" follows in the same phase.
-     */
+    /** The errors of "accept" rules that failed to import, by phase. They matter only if a "reject" rule follows. */
     private final Map<String, Map<Directive, String>> unconvertedAccepts = new LinkedHashMap<>();
 
     private final HaproxyFile file;

@@ -19,17 +19,17 @@ public final class Import {
 
     /** The ways in which Weir can behave differently from the original load balancer. */
     public enum Effect {
-        /** The original load balancer answered some clients itself, with a status page or an error page. */
+        /** Weir does not serve the old load balancer's status or error pages. */
         OWN_PAGE,
-        /** Backends on the balancer's host see the client's address with Weir, but saw a local address before. */
+        /** Backends on this host will see the client's IP instead of the load balancer's. */
         CLIENT_ADDRESS,
-        /** The original load balancer and Weir may accept, refuse or route IPv4 clients differently. */
+        /** Weir may treat IPv4 clients differently. */
         IPV4_CLIENTS,
         /** The original load balancer and Weir may accept, refuse or route IPv6 clients differently. */
         IPV6_CLIENTS,
         /** Weir does not serve clients that run on the balancer's own host. */
         LOCAL_CLIENTS,
-        /** The original SNI pattern matches more server names than Weir's route does, such as deeper subdomains. */
+        /** Weir matches fewer SNI names than the original pattern did. */
         LONGER_NAMES,
         /** The original load balancer and Weir treat clients differently while a server is down. */
         SERVER_DOWN,
@@ -152,12 +152,7 @@ public final class Import {
         return keepalived.map(VrrpFile::text);
     }
 
-    /**
-     * Returns keepalived's configuration, adapted to Weir; empty if there is no VRRP instance.
-     *
-     * @param hostFile this host's keepalived.conf, which may be missing. It is read only when importing from HAProxy or
-     *     nginx
-     */
+    /** Returns keepalived's configuration, adapted to Weir. Empty if VRRP is not used. */
     public Optional<VrrpFile> vrrp(Path hostFile, Host host) throws UnreadableException {
         if (dialect == Dialect.KEEPALIVED || !Files.exists(hostFile)) {
             return keepalived;

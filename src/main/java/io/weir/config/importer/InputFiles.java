@@ -26,7 +26,7 @@ final class InputFiles {
 
     private static final int MAX_BYTES = 32 << 20;
     private static final int MAX_FILES = 20_000;
-    /** Limits memory use, since each directive takes about 1 KB of heap. Any usable configuration has fewer. */
+    /** Limits memory use. Each directive takes about 1 KB. */
     private static final int MAX_DIRECTIVES = 250_000;
     /** The maximum number of input lines. It leaves room for two prefix lists of the maximum size. */
     private static final int MAX_LINES = 2 * Prefixes.MAX + MAX_DIRECTIVES;

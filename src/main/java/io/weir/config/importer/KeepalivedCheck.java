@@ -56,10 +56,10 @@ final class KeepalivedCheck {
     }
 
     /**
-     * Converts a keepalived health check, such as TCP_CHECK, to Weir's settings. Empty if the server has no check.
+     * Converts a server's keepalived health check to Weir's settings; empty if it has none.
      *
-     * @param port the port in keepalived's real_server line; 0 if that line has none
-     * @param targetPort the imported target's port, which Weir checks by default; 0 if the target has several ports
+     * @param port the server's port in keepalived, or 0
+     * @param targetPort the server's port in Weir, or 0 if it has several
      */
     Map<String, String> convert(Directive real, int port, int targetPort) {
         List<Directive> checkers = real.block.stream()

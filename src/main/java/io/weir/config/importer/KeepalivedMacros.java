@@ -38,8 +38,8 @@ final class KeepalivedMacros {
     }
 
     /**
-     * Whether a line ends in a continuation backslash. A backslash in a comment does not count, because it may be the
-     * second byte of a Shift JIS or GBK character.
+     * Whether a line ends in a backslash that is outside a comment. In a comment, that byte may be part of a Shift JIS
+     * or GBK character.
      */
     static boolean endsInBackslash(String text) {
         return text.stripTrailing().endsWith("\\")

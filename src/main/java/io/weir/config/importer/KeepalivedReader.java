@@ -122,8 +122,7 @@ public final class KeepalivedReader {
         } else if (include.words.size() > 1) { // keepalived ignores an include without a file name
             readFiles.run();
         }
-        // The included files are inlined below, so comment out the include directive. If macros are not being expanded,
-        // do this only for the simple form "include FILE".
+        // Comment out the include directive, because its files are inlined below.
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(index, "# The lines of: " + text.get(index).strip());
         }
@@ -137,7 +136,7 @@ public final class KeepalivedReader {
     private void parseLine(Line line, List<String> tokens) {
         List<String> words = new ArrayList<>();
         for (String token : tokens) {
-            // "//" starts a comment, unless it begins a path directly after a keyword, as in "path //status".
+            // Skip a "//" comment. A value such as //status in "path //status" is not a comment.
             if (token.equals("//") || (token.startsWith("//") && words.size() != 1)) {
                 skipSlashComment(line, words, tokens.getLast());
                 return;

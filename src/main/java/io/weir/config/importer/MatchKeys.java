@@ -10,10 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/**
- * The client prefixes and TLS server names that the imported rules mention. {@link Routing} derives Weir's routes by
- * evaluating the rules for each of these values. It also tries an unlisted value, to find the default route.
- */
+/** The client prefixes and TLS server names that appear in the imported rules. */
 final class MatchKeys {
 
     final Set<Cidr> prefixes = new LinkedHashSet<>();

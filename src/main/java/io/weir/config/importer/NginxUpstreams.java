@@ -64,7 +64,7 @@ final class NginxUpstreams {
                 used.add(upstream);
                 read(upstream, pool, use);
             }
-            // Skip :per-datagram if the upstream uses "hash", which keeps each client socket on one server.
+            // Balance each datagram separately, unless "hash" pins clients to a server.
             if (use.isPerDatagram() && !pool.origin.has("hash")) {
                 pool.options.put("per-datagram", "true");
             }

@@ -17,7 +17,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Models the nginx variables that select an upstream. Each becomes a function from a connection to its value. */
+/** Computes the value that an nginx variable would have for a given connection. */
 final class NginxVariables {
 
     private static final Pattern VARIABLE = Pattern.compile("\\$(?:\\{(\\w+)}|(\\w+))");
@@ -29,7 +29,7 @@ final class NginxVariables {
     private final Map<String, Directive> assigned = new HashMap<>();
     private final Map<String, Function<Connection, String>> parsed = new HashMap<>();
     private final Set<String> inProgress = new HashSet<>();
-    /** Without ssl_preread, the TLS server name is empty. */
+    /** Whether nginx reads the TLS server name. */
     boolean hasPreread;
 
     /** @param definitions the map, geo and split_clients blocks, keyed by the variable that each defines */

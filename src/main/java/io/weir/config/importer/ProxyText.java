@@ -25,10 +25,7 @@ final class ProxyText {
 
     private static final Set<String> KEY_ORDER = Patterns.keywords(
             "mode encapsulation gue-port source-addresses proxy-protocol algorithm session-persistence");
-    /**
-     * All server pools that are imported into one proxy must agree on these options, because Weir sets them per proxy.
-     * Picking one pool's value would change the traffic that the other pools' servers receive.
-     */
+    /** Weir sets these options per proxy, so all pools of a proxy must agree on them. */
     private static final Set<String> MUST_AGREE = Set.of("mode", "source-addresses", "proxy-protocol", "on-unhealthy");
 
     private static final Map<Protocol, Set<String>> PROTOCOL_KEYS = Map.of(
@@ -101,10 +98,7 @@ final class ProxyText {
         return Forms.map(keys, INDENT, (key, value) -> ":" + key + (value.startsWith("\n") ? "" : " ") + value);
     }
 
-    /**
-     * Whether to add :local-clients to the imported proxy. HAProxy, nginx and IPVS NAT serve clients on their own host
-     * by default. Weir needs this option for that, unless the proxy listens on loopback.
-     */
+    /** Whether the proxy should get the option :local-clients, which lets programs on this host connect to it. */
     private boolean servesLocalClients(String mode) {
         if (first.address().isLoopback() || first.device().equals("lo") || mode.equals(":dsr")) {
             return false;
@@ -176,8 +170,7 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // The imported listener served only one IP version, but Weir's wildcard listener serves both. So deny the other
-        // version. If there is an :allow list, it is enough to deny that list's prefixes of the other version.
+        // Weir's wildcard listener is dual-stack. If the original was IPv4-only, deny IPv6 clients, and vice versa.
         List<Cidr> toDeny = (routing.allow().isEmpty() ? List.of(otherFamily) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
@@ -191,10 +184,7 @@ final class ProxyText {
         return Stream.concat(denied.stream(), toDeny.stream()).toList();
     }
 
-    /**
-     * Merges the options of all server pools, because Weir sets most options per proxy. On a conflict, the default pool
-     * wins if it has several servers; otherwise the largest pool wins.
-     */
+    /** Returns the proxy's options. A proxy has only one set, so they are taken from its main server pool. */
     private Map<String, String> options() {
         Pool primary = routing.defaultPool()
                 .filter(pool -> pool.servers.size() > 1)
@@ -214,8 +204,7 @@ final class ProxyText {
             primary.origin.differs(
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
-        // Table-based persistence was not requested, or SNI routes rule it out. Use hash-based persistence if the
-        // default pool needs it. The other pools do not matter, because this option does not affect them.
+        // Without a persistence table, fall back to hashing if the default pool needs session persistence.
         if (!usesTable(primary) || !routing.byName().isEmpty()) {
             boolean usesHash =
                     routing.defaultPool().filter(this::hasPersistence).isPresent();
@@ -251,10 +240,7 @@ final class ProxyText {
         return pool.options.containsKey("session-persistence");
     }
 
-    /**
-     * Formats an :allow or :deny list. If an imported file has the same prefixes, writes the file's path instead, so
-     * that later edits to the file take effect.
-     */
+    /** Formats an :allow or :deny list, as a file reference if possible. */
     private String prefixList(String key, List<Cidr> prefixes) {
         if (prefixes.isEmpty()) {
             return "";

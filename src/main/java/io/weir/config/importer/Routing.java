@@ -14,13 +14,12 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The routes of a listener, in Weir's terms. A route without a pool refuses its connections.
+ * Maps a listener's connections to server pools. An empty Optional means "refuse".
  *
- * <p>HAProxy and nginx try their rules in order, whereas in Weir the most specific prefix or name wins. So rules are
- * not translated one by one. Instead they are evaluated for one sample connection per client prefix and server name,
- * and the results become routes.
+ * <p>HAProxy and nginx use the first matching rule, but Weir uses the most specific one. So instead of translating
+ * rules, we run them on sample connections and record the results.
  *
- * @param needsHello whether connections without a TLS hello are refused
+ * @param needsHello whether to refuse non-TLS clients
  */
 record Routing(
         Optional<Pool> defaultPool,
@@ -73,7 +72,7 @@ record Routing(
             this.rules = rules;
             this.origin = origin;
             this.names = matchKeys.names;
-            // Collect the prefixes of the listener's IP version, shortest first. A wildcard has both versions.
+            // Collect the client prefixes that can reach this listener, shortest first.
             Stream.concat(
                             ImportedListener.ALL_CLIENTS.stream(),
                             matchKeys.prefixes.stream().sorted(Comparator.comparingInt(Cidr::prefixLength)))
@@ -115,8 +114,8 @@ record Routing(
                 }
             }
             Map<String, Optional<Pool>> byName = byName();
-            // A :deny list is usually enough. An :allow list is needed too if an allowed prefix lies inside a denied
-            // one, such as 10.1.0.0/16 in 10.0.0.0/8. Avoid it otherwise, as it blocks all unlisted clients.
+            // Prefer a plain :deny list. Add :allow only for exceptions, as in "deny 10.0.0.0/8, but allow
+            // 10.1.0.0/16".
             boolean hasAllow = !served.stream()
                     .flatMap(prefix -> parent(prefix, clients).stream())
                     .allMatch(served::contains);

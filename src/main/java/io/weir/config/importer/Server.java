@@ -43,7 +43,7 @@ final class Server {
         }
     }
 
-    /** Takes the servers from SRV records. The weight becomes a percentage: 100 keeps the records' own weights. */
+    /** Switches to DNS SRV lookup. A weight of 100 leaves the weights in the SRV records unchanged. */
     void useSrv(String srvName) {
         setHost(srvName);
         isSrv = true;

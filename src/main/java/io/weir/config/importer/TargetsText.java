@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Formats the targets of one proxy and their health checks. Check settings that all targets share are written once. */
+/** Formats a proxy's targets and their health checks as configuration text. */
 final class TargetsText {
 
     private static final List<String> TIMING_KEYS =
@@ -39,8 +39,8 @@ final class TargetsText {
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
         checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
-        // If the targets use different kinds of checks, share only the timing settings. Even :type is not shared,
-        // because a target needs its own :type to avoid inheriting :send, :expect, :steps and :command.
+        // If the checks differ in type or content, factor out only their timing settings. Each target keeps its own
+        // :type, or it would inherit keys such as :send.
         boolean differInContent = Stream.of("command", "send", "expect", "steps")
                 .anyMatch(key -> !common.containsKey(key) && checks.stream().anyMatch(check -> check.containsKey(key)));
         if (!common.containsKey("type") || differInContent) {
@@ -61,7 +61,7 @@ final class TargetsText {
                 : text.substring(0, timing) + lineBreak + text.substring(timing);
     }
 
-    /** Formats the servers of a pool as an EDN vector of targets. An absent pool means that clients are refused. */
+    /** Returns the target list for a pool, as configuration text. Pass no pool to refuse all clients. */
     String of(Optional<Pool> pool, String lineBreak) {
         if (pool.isEmpty()) {
             // Weir does not allow an empty target list, so write one target with weight 0, which refuses all clients.

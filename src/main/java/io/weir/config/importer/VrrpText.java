@@ -71,9 +71,9 @@ final class VrrpText {
     }
 
     /**
-     * Adapts keepalived's file when Weir replaces HAProxy or nginx. Returns empty if the file has no VRRP instance.
+     * Rewrites keepalived's configuration to track Weir. Returns empty if it has no VRRP instance.
      *
-     * @param replaced the replaced program, which keepalived must stop tracking; empty if the program keeps running
+     * @param replaced the program to stop tracking, such as "haproxy"
      */
     Optional<VrrpFile> withoutTracking(Optional<String> replaced) {
         if (instances.isEmpty()) {
@@ -107,10 +107,7 @@ final class VrrpText {
                 notes.stream().map(Forms::printable).toList());
     }
 
-    /**
-     * Removes the named entries from a tracking block. Rewrites the whole block, because an entry may share its line
-     * with a brace.
-     */
+    /** Removes the named entries from a track_script or track_process block. */
     private void untrack(Directive block, Set<String> names) {
         if (block.block.stream().noneMatch(entry -> names.contains(entry.keyword()))) {
             return;
@@ -156,13 +153,9 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script to keepalived's configuration. VIPs that are later added to Weir are unknown to
-     * keepalived, so the script fails them over: it keeps them on the host that has keepalived's first virtual address.
+     * Adds the weir-vips script, which makes Weir's VIPs follow keepalived's first virtual address.
      *
-     * <p>The script runs every second. It also becomes the notify script of each VRRP state that has none yet
-     * (keepalived allows only one per state).
-     *
-     * @return the VRRP instance that must track the script; empty if no instance has an address
+     * @return the VRRP instance that must track the script, if any
      */
     private Optional<Directive> addVipsScript() {
         String command = instances.stream()
@@ -262,8 +255,7 @@ final class VrrpText {
     }
 
     /**
-     * Returns a note with the estimated failover time. A VRRP backup takes over after 3 + (256 - priority) / 256 advert
-     * intervals (RFC 5798, section 6.1), which is 3.6 intervals at priority 100.
+     * Returns a note on how long failover takes: about 3.6 times advert_int (RFC 5798 section 6.1, at priority 100).
      */
     private String failoverNote() {
         BigDecimal interval = instances.stream()

@@ -21,10 +21,7 @@ import java.util.function.Function;
 import java.util.regex.PatternSyntaxException;
 import java.util.stream.Collectors;
 
-/**
- * Declares the configuration keys that define a health check's request and expected response. A check that sets its own
- * {@code :type} does not inherit these keys from the default check.
- */
+/** The configuration keys for what a health check sends and expects. */
 final class CheckOptionKeys {
 
     private static final Kind<Payload> SEND = payload(List.of(Form.HEX), "write a string or {:hex \"0a 0b\"}");

@@ -26,7 +26,7 @@ import java.util.function.Function;
 /** Reads and writes the targets of a group: a string or a map for one target, a vector for several. */
 public final class GroupKind implements Kind<Group> {
 
-    /** An instance only for writing target lists and their JSON schema. Parsing needs a specific proxy's defaults. */
+    /** For output only. Do not parse with this instance, because it lacks the proxy's defaults. */
     public static final GroupKind ANY = new GroupKind(HealthCheck.DEFAULT, Optional.empty());
 
     private static final Function<Member, Map<String, Object>> WRITER = TargetKeys.STRUCTURE::write;
@@ -120,10 +120,7 @@ public final class GroupKind implements Kind<Group> {
         }
     }
 
-    /**
-     * Returns a key for detecting duplicate targets. IP endpoints are compared as objects, because formatting them is
-     * slow. This misses no duplicates, because {@code :host} does not accept IP addresses.
-     */
+    /** Returns a key for detecting duplicate targets. Avoids formatting IP addresses, which is slow. */
     private static Object identity(Destination destination) {
         return destination instanceof Destination.Fixed fixed ? fixed.endpoint() : destination.text();
     }

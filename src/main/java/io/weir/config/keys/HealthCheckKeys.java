@@ -49,7 +49,7 @@ public final class HealthCheckKeys {
                 keys.key("port", "port to check").inherited(Kind.PORT, "the target's port", HealthCheck::port),
                 keys.key("verify-tls", "verify the target's certificate").flag(HealthCheck::verifyTls));
         check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
-        // This key selects no PROXY version. A check uses its proxy's version, or version 1 if the proxy sets none.
+        // Health checks use the same PROXY protocol version as client connections, or else version 1.
         check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                 .maybe(
                         Kind.FLAG,
@@ -87,8 +87,8 @@ public final class HealthCheckKeys {
     }
 
     /**
-     * Groups consecutive status codes into ranges for output, such as 200-299. Older Weir versions cannot parse ranges.
-     * To keep most configurations readable for them, a range is used only for 20 or more codes.
+     * Groups consecutive status codes into ranges, such as 200-299. Short runs stay ungrouped, because older Weir
+     * versions cannot parse ranges.
      */
     private static List<List<Integer>> ranges(List<Integer> codes) {
         List<List<Integer>> ranges = new ArrayList<>();

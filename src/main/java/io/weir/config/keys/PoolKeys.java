@@ -29,7 +29,7 @@ public final class PoolKeys {
                     keys.key("group", "proxies with the same group name send a client to the same server")
                             .maybe(CommonKinds.NAME, "the proxy's name", StoredPersistence::group))));
 
-    /** The value of :session-persistence: {@code true} for hashing, or the settings of a persistence table. */
+    /** How a client is kept on the same server: by hashing, by a lookup table, or not at all. */
     record Persistence(boolean isHashed, Optional<StoredPersistence> stored) {
         static final Persistence NONE = new Persistence(false, Optional.empty());
 

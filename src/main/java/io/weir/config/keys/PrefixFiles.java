@@ -43,10 +43,7 @@ public final class PrefixFiles {
                     Kind.parsed(Cidr::parse, "write a prefix or an address as a string"), HINT)
             .as(Prefixes::of, Prefixes::all);
 
-    /**
-     * Parses {@code {:file "path"}}. The optional {@code :checksum} is written by Weir, so that a reload can report
-     * that the file has changed.
-     */
+    /** Parses {@code {:file "path"}}. Weir adds a {@code :checksum} to detect changes to the file. */
     private static final Kind<Prefixes> FILE = Structure.<Prefixes>of(HINT, keys -> {
         Optional<Path> file =
                 keys.key("file", "").required(PATH, HINT, list -> list.file().orElseThrow());
@@ -66,9 +63,9 @@ public final class PrefixFiles {
     private PrefixFiles() {}
 
     /**
-     * Runs a parser without reading prefix files from disk.
+     * Runs {@code parser} with a custom loader for files of IP prefixes.
      *
-     * @param source called once per file for its content. May throw IllegalArgumentException with a user-facing message
+     * @param source loads one file, or throws IllegalArgumentException with a message for the user
      */
     public static <T> T withSource(Function<Path, Prefixes> source, Supplier<T> parser) {
         Map<Path, Prefixes> cache = new HashMap<>();

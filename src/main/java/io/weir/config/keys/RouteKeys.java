@@ -25,7 +25,7 @@ public final class RouteKeys {
 
     private static final Map<String, Object> TARGETS_ONCE = JsonSchema.exactlyOneOf(List.of("target", "targets"));
 
-    /** For printing source routes and for the JSON schema. Unfit for parsing, as it lacks the proxy's defaults. */
+    /** The schema of a source route, for output only. To parse, use {@link #sourceRoute}. */
     public static final Structure<SourceRoute> SOURCE_ROUTE = sourceRoute(GroupKind.ANY);
 
     public static final Structure<SniRoute> SNI_ROUTE = sniRoute(GroupKind.ANY);

@@ -78,7 +78,7 @@ public final class IneffectiveSettings {
         return lint.warnings.errors();
     }
 
-    /** Returns a note for each proxy with SNI routes that also accepts UDP, because HTTP/3 bypasses those routes. */
+    /** SNI routing does not work for QUIC, so warn if a proxy combines SNI routes with UDP. */
     public static Stream<String> quicNotes(Desired desired) {
         return desired.proxies().stream()
                 .filter(proxy -> !proxy.sniRoutes().isEmpty()
@@ -89,10 +89,7 @@ public final class IneffectiveSettings {
                         + " :protocols [:tcp] under :listen");
     }
 
-    /**
-     * Reports weights that add up to nearly 100, because they may be mistyped percentages. Skips groups with :srv or
-     * :file targets, whose weights are scaling factors and are not meant to add up to 100.
-     */
+    /** Reports weights that look like percentages but do not add up to 100. */
     public static Stream<String> weightNotes(Desired desired) {
         return desired.proxies().stream()
                 .flatMap(proxy -> proxy.groups().flatMap(group -> weightNote(proxy, group)))
@@ -268,7 +265,7 @@ public final class IneffectiveSettings {
         }
     }
 
-    /** Whether this file leaves the proxies to the cluster's shared configuration, as it does on a joined node. */
+    /** Whether this file has no proxies because the node gets them from its cluster. */
     private boolean proxiesAreInRevisions() {
         return settings.revisions() && desired.proxies().isEmpty();
     }

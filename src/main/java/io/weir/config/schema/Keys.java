@@ -16,10 +16,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads the keys of a configuration map into a Java record. Each key is declared only once, in the call to the record's
- * constructor. That declaration drives the parser, the configuration writer, the JSON schemas and the manual's tables.
- */
+/** Declares the keys of a configuration section. One declaration per key is enough to parse, print and document it. */
 public final class Keys<R> {
 
     /** The parsing state of one configuration map. Several {@code Keys} objects can share it. */
@@ -73,7 +70,7 @@ public final class Keys<R> {
         return Optional.of(new Keys<>(section, defaults, Restart.NO, null));
     }
 
-    /** Lists the keys that a parsing function declares. It finds them by running the function on an empty map. */
+    /** Finds out which keys a parser reads, by running it on an empty map. */
     static <R> List<Key<R, ?>> declaredBy(Function<Keys<R>, ?> parser, Optional<R> defaults) {
         List<Key<R, ?>> keys = new ArrayList<>();
         Section empty = new Section(new Value(Lines.NONE.document(), "", new ConfigFindings(Lines.NONE)));
@@ -86,7 +83,7 @@ public final class Keys<R> {
         return new Keys<>(section, defaults, needed, collector);
     }
 
-    /** Returns a view for declaring the keys of a nested record. {@code part} is the getter for that record. */
+    /** Returns a Keys object that reads the same map, but for a nested record. */
     public <P> Keys<P> part(Function<R, P> part) {
         Consumer<Key<R, ?>> outer = collector;
         return new Keys<>(
@@ -118,10 +115,7 @@ public final class Keys<R> {
         return value.isEmpty() ? Optional.empty() : reader.read(value.get());
     }
 
-    /**
-     * Whether an optional key is absent, so that the caller can use its default without reading it. Registers an absent
-     * key's name as valid. Returns false during {@link #declaredBy}, which must visit every key.
-     */
+    /** Whether the caller can skip reading this key because it is absent. */
     public boolean skipIfMissing(String name) {
         if (collector != null || has(name)) {
             return false;
@@ -143,7 +137,7 @@ public final class Keys<R> {
         return lookup(name).orElseGet(() -> map.child(name, map.edn())).refuse(message);
     }
 
-    /** Reports each unknown key once. Call this before other checks, so that these errors are listed first. */
+    /** Ends the parsing of this map: any key that has not been read is reported as unknown. */
     public void close() {
         for (Map.Entry<String, Value> entry : section.entries.entrySet()) {
             String key = entry.getKey();
@@ -158,7 +152,7 @@ public final class Keys<R> {
         section.isClosed = true;
     }
 
-    /** Declares and parses one configuration key. The getter arguments supply its value when a file is written. */
+    /** One configuration key, with methods to read it as a required or optional value. */
     public final class Declaration {
 
         private final String name;
@@ -219,10 +213,7 @@ public final class Keys<R> {
             return optional(Kind.FLAG, value);
         }
 
-        /**
-         * Reads a key whose default is inherited from another section. Omitting the key means "inherit", and nil means
-         * "no value". So an empty value is written out as nil, never omitted.
-         */
+        /** Reads a key, or inherits its value if the key is absent. An explicit nil means "no value". */
         public <T> Optional<T> inherited(Kind<T> kind, String defaultDoc, Function<R, Optional<T>> value) {
             declare(Kind.orNil(kind), Optional.empty(), defaultDoc, wrap(value));
             Optional<T> explicit = read(name, kind);

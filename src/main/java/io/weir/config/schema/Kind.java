@@ -73,7 +73,7 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, this::write, this::schema);
     }
 
-    /** Accepts an integer from min to max. {@code subject} precedes the range in errors, for example "weights are". */
+    /** Accepts an integer from min to max. {@code subject} is used in the error message. */
     static Kind<Integer> integer(String subject, int min, int max) {
         return number(subject, min, max, Math::toIntExact, number -> number);
     }
@@ -165,7 +165,7 @@ public interface Kind<T> extends Reader<T> {
                 () -> Map.of("anyOf", List.of(JsonSchema.type("string", "enum", List.of(auto.name())), kind.schema())));
     }
 
-    /** Makes a setting's type optional: an empty value is written as nil. On input, {@link Keys} handles nil. */
+    /** Wraps a type in Optional. An empty value is written as nil. */
     static <T> Kind<Optional<T>> orNil(Kind<T> kind) {
         return of(
                 value -> kind.read(value).map(Optional::of),

@@ -9,14 +9,12 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Describes how a map in the configuration is parsed into a Java record.
+ * Converts between a configuration map and a Java record.
  *
- * @param hint the expected format, for the error message if the value is not a map
- * @param parser builds the record from the keys. Returns empty if a required value is invalid
- * @param defaults supplies the values of omitted keys. Empty if the map has required keys
- * @param keys the keys in output order
- * @param name the name of the JSON schema; empty if the schema is inlined
- * @param rules additional JSON schema keywords
+ * @param hint the expected format, for error messages
+ * @param defaults the values of omitted keys
+ * @param name the name in the JSON schema, or "" for none
+ * @param rules extra JSON schema keywords
  */
 public record Structure<R>(
         String hint,

@@ -22,10 +22,7 @@ import java.util.stream.Stream;
 public record BackendDraft(
         String proxy, List<IpAddress> vips, DirectReturn directReturn, List<Family> tunnels, TunnelPath path) {
 
-    /**
-     * Plans the setup of a proxy's servers; empty unless the proxy uses direct server return. A target that is given by
-     * host name is assumed to use the same address family as the VIP.
-     */
+    /** Plans the setup of a proxy's backends. Returns empty unless the proxy uses direct server return. */
     public static Optional<BackendDraft> of(Proxy proxy, TunnelPath path) {
         List<IpAddress> vips = proxy.listen().addresses();
         List<Family> tunnels = proxy.targets()
@@ -58,9 +55,8 @@ public record BackendDraft(
     }
 
     /**
-     * Returns the shell commands in a safe order. Firewall rules are added before the tunnel that they protect. ARP
-     * replies for an IPv4 VIP are disabled before the VIP is added. An IPv6 VIP needs no such step: it is on loopback,
-     * and other interfaces do not answer NDP for it.
+     * Returns the shell commands. Their order matters: set up the firewall before adding a tunnel, and disable ARP
+     * replies before adding a VIP.
      */
     public List<String> commands() {
         List<String> rules = tunnels.isEmpty() ? List.of() : TunnelRules.commands(this);
@@ -99,8 +95,7 @@ public record BackendDraft(
             commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
-        // Strict reverse path filtering would drop the tunnel's packets, so use loose mode (2). This overrides a strict
-        // all/rp_filter, because the higher value wins. Loose mode works only if the device has an address.
+        // Strict rp_filter would drop the tunnel's packets. Use loose mode (2), which needs an address on the device.
         if (isV4) {
             commands.addAll(List.of(sysctl(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }

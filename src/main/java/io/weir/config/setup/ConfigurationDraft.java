@@ -45,8 +45,8 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement layout) {
     }
 
     private String proxy(IpAddress vip) {
-        // In a pair, omit the interface name unless the user gave one. The peer gets a copy of this file, and its
-        // interface names may differ.
+        // A peer gets a copy of this file, and may have other interface names. So name the interface only if the user
+        // did.
         boolean namesInterface =
                 request.peer().isEmpty() || request.clientInterface().isPresent();
         return """
@@ -113,10 +113,7 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement layout) {
                 : values.stream().map(value -> "\"" + value + "\"").collect(Collectors.joining(" ", key + " [", "]"));
     }
 
-    /**
-     * Returns the proxy name for a VIP. For a service named "web", the first VIP gets "web". The first VIP of the other
-     * address family gets "web-v4" or "web-v6". Any other VIP is named by its position, such as "web-3".
-     */
+    /** Returns a unique proxy name for a VIP, such as "web", "web-v6" or "web-3". */
     private String name(IpAddress vip) {
         int position = request.vips().indexOf(vip);
         boolean isFirstOfFamily =

@@ -130,18 +130,15 @@ final class InterfacePlacement {
     }
 
     /**
-     * Finds the interface for a NAT source address outside this host's subnets. Such an address needs --address-hook,
-     * which makes a cloud provider route it here. It is normal in clouds, where a host's subnet may be just a /32.
+     * Finds the interface for a source address that a cloud provider routes to this host. Returns empty without
+     * --address-hook.
      */
     private Optional<String> hookInterface(IpAddress source) {
         Optional<String> device = network.find(source).map(IfAddress::interfaceName);
         return request.cloud().addressHook().flatMap(_ -> device.or(() -> network.interfaceTo(source)));
     }
 
-    /**
-     * Throws unless there is a NAT source address that moves with the VIP in a failover. The VIP itself qualifies if it
-     * is on the interface that leads to the backends. Otherwise the operator must supply an address.
-     */
+    /** Checks that a NAT source address will fail over together with the VIP. */
     private void requireFloatingSource(IpAddress vip) {
         Family family = request.backendFamily(vip);
         if (request.sources().stream().anyMatch(source -> source.family() == family)) {

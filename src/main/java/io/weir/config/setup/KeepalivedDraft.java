@@ -43,8 +43,7 @@ record KeepalivedDraft(SetupRequest request, InterfacePlacement layout, Network 
         String command = Stream.concat(vips.stream(), gateways.stream())
                 .map(entry -> entry.address().toString())
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash -c '/usr/libexec/keepalived/weir-vips ", "'\""));
-        // The VRRP sync group normally tracks the weir_ready script. Without gateways there is no such group, so the
-        // VRRP instance tracks the script.
+        // Without gateways there is no sync group, so the VRRP instance must track weir_ready itself.
         String tracked = (gateways.isEmpty() ? "        weir_ready\n" : "") + (isShared ? "        weir_vips\n" : "");
         String notify = Stream.of("master", "backup", "fault", "stop")
                 .map(state -> "    notify_" + state + " " + command + "\n")

@@ -11,10 +11,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Chooses the BGP routers that get routes to the NAT source addresses. These routers must be on the target-facing
- * interface, because replies are accepted only there.
- */
+/** Chooses the BGP routers to which the NAT source addresses are announced. */
 public final class RoutedSources {
 
     private final SetupRequest request;

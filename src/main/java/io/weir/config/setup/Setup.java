@@ -104,10 +104,9 @@ public final class Setup {
     }
 
     /**
-     * Returns the on-link VIPs and source addresses that Weir's systemd service must assign at each start, as {@code
-     * ADDRESS/BITS dev INTERFACE}. Omits addresses that this host already gets from elsewhere.
+     * Returns the addresses that Weir's systemd service must assign at startup, as {@code ADDRESS/BITS dev INTERFACE}.
      *
-     * @param added the addresses that this host has only because the service assigned them; they stay in the result
+     * @param added the addresses that the service already assigns
      */
     public List<String> addressesToAdd(List<String> added) {
         return staticAddresses()

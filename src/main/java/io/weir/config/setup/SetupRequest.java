@@ -10,18 +10,15 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The input of {@code weir setup}. Duplicates in lists are removed.
+ * The input of {@code weir setup}.
  *
- * @param name the name of the service
- * @param vips the addresses that clients use, at least one
- * @param ports single ports and ranges, as in {@code 443} and {@code 10000-10100}
- * @param clientInterface the client-facing interface; empty to detect it
- * @param peer the other load balancer's own address; empty for a single node
- * @param gateways the backends' default gateways, which move with the VIPs; required for a pair in NAT mode
- * @param unicast whether VRRP uses unicast instead of multicast
- * @param sources the source addresses in full NAT; empty to choose them automatically
- * @param peering the BGP settings; empty for a single node or a pair
- * @param cloud the address hook and the VRRP timers
+ * @param ports ports or ranges, such as {@code 10000-10100}
+ * @param clientInterface detected automatically if empty
+ * @param peer the other load balancer, if any
+ * @param gateways the backends' default gateways
+ * @param unicast whether VRRP uses unicast
+ * @param sources source addresses for full NAT; chosen automatically if empty
+ * @param peering the BGP settings, if any
  */
 public record SetupRequest(
         String name,
@@ -96,14 +93,14 @@ public record SetupRequest(
     }
 
     /**
-     * Whether the two nodes of a VRRP pair can also be backends. This needs full NAT. In plain NAT, replies from a
-     * backend on the standby node would bypass the active node. In DSR, both nodes would have to hold the VIP at once.
+     * Whether the two load balancers can also be backends. This needs full NAT: plain NAT replies would bypass the
+     * active node, and DSR would need the VIP on both nodes.
      */
     boolean allowsNodesAsBackends() {
         return isPair() && mode == Mode.FULL_NAT;
     }
 
-    /** Returns the family of a VIP's backends. Only in full NAT can it differ from the VIP's own family. */
+    /** Returns the backends' IP version. In full NAT, an IPv6 VIP can have IPv4 backends, or vice versa. */
     IpAddress.Family backendFamily(IpAddress vip) {
         boolean crossesFamilies = mode == Mode.FULL_NAT
                 && !targets.isEmpty()
@@ -111,7 +108,7 @@ public record SetupRequest(
         return crossesFamilies ? targets.getFirst().address().family() : vip.family();
     }
 
-    /** Returns {@code vip} if its backends have the same IP version, or else another VIP of the backends' version. */
+    /** Returns a VIP with the same IP version as the backends, preferably {@code vip} itself. */
     Optional<IpAddress> vipForBackends(IpAddress vip) {
         return Stream.concat(Stream.of(vip), vips.stream())
                 .filter(other -> other.family() == backendFamily(vip))

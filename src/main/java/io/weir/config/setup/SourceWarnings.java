@@ -47,10 +47,7 @@ public final class SourceWarnings {
                         && network.subnetOf(source).isEmpty());
     }
 
-    /**
-     * Warns if the NAT source address is outside the subnet that leads to the server, because replies might not come
-     * back. If the server is behind a router, any subnet of the outgoing interface is accepted.
-     */
+    /** Warns if the NAT source address is in the wrong subnet for this server. */
     private static Optional<String> outsideSubnet(IpAddress source, Endpoint server, Network network) {
         Optional<IfAddress> onLink = network.subnetOf(server.address());
         Optional<String> link = onLink.map(IfAddress::interfaceName).or(() -> network.interfaceTo(server));

@@ -28,10 +28,7 @@ public record TunnelPath(List<Cidr> senders, int mtu) {
     /** The maximum MTU to assume. Even if this host uses jumbo frames, the routers on the path may not. */
     private static final int ETHERNET_MTU = 1500;
 
-    /**
-     * Estimates the tunnel's MTU, and the addresses from which load balancers may send tunnel packets. The estimate is
-     * based on the configuration and on this host's interfaces towards the targets.
-     */
+    /** Estimates the tunnel's MTU and possible source addresses. */
     public static TunnelPath fromThisHost(Proxy proxy, Settings settings) {
         List<Cidr> senders = new ArrayList<>();
         int mtu = ETHERNET_MTU;

@@ -10,12 +10,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Generates the nftables rules for a server at the end of a tunnel. A tunnel device decapsulates packets from any
- * sender (CVE-2020-10136), so the rules accept tunnel packets only from the load balancers. They also lower the MSS to
- * leave room for the outer header, because many clients never receive ICMP "packet too big" errors.
- *
- * <p>All proxies of a server share its tunnel devices, and therefore one nftables table. Each proxy has its own chains
- * in that table; running the commands again replaces them.
+ * Generates the nftables rules for a backend that receives tunnelled traffic. The rules accept tunnel packets only from
+ * the load balancers (CVE-2020-10136), and lower the MSS to leave room for the tunnel header. All proxies on a backend
+ * share one nftables table.
  */
 final class TunnelRules {
 
@@ -39,8 +36,7 @@ final class TunnelRules {
         int guePort = draft.directReturn().guePort();
         for (Family outer : draft.tunnels()) {
             for (Family inner : Family.values()) {
-                // Filter only the kinds of tunnel that Weir uses, because other software may need the rest. Weir's IPv6
-                // tunnel accepts both IP versions inside. Its IPv4 tunnels accept only the VIPs' IP versions.
+                // Skip tunnel types that Weir does not set up, because other software may be using them.
                 if (outer == Family.V6 || draft.vips().stream().anyMatch(vip -> vip.family() == inner)) {
                     int protocol = inner == Family.V4 ? IPV4_IN_IP : IPV6_IN_IP;
                     commands.add(onlyFromSenders(outer, "protocol_" + protocol, "meta l4proto " + protocol));

@@ -105,10 +105,7 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
         }
     }
 
-    /**
-     * Swaps the bytes of a big-endian field. Choosing a ValueLayout at run time would be slower, because the JIT
-     * inlines only constant layouts.
-     */
+    /** Swaps bytes by hand, which is faster than choosing a ValueLayout at run time. */
     private long swapIfNeeded(long value) {
         return bigEndian && LITTLE_ENDIAN ? Long.reverseBytes(value) : value;
     }

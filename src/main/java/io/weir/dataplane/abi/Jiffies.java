@@ -3,10 +3,10 @@ package io.weir.dataplane.abi;
 import java.time.Duration;
 
 /**
- * The kernel's tick rate (HZ), which the kernel does not expose. It is derived by comparing jiffies with the monotonic
- * clock. One sample is enough, because jiffies starts at a known value at boot (INITIAL_JIFFIES in linux/jiffies.h).
+ * The kernel's tick rate (HZ). The kernel does not report it, so {@link #calibrate} measures it. That relies on the
+ * counter's known value at boot, INITIAL_JIFFIES in linux/jiffies.h.
  *
- * @param hz the number of jiffies per second
+ * @param hz jiffies per second
  */
 public record Jiffies(int hz) {
 
@@ -18,7 +18,7 @@ public record Jiffies(int hz) {
     private static final long MILLIS_PER_SEC = 1000;
     private static final long MASK_32 = 0xffffffffL;
 
-    /** Derives the kernel's HZ from two simultaneous readings: jiffies (low 32 bits) and the monotonic clock. */
+    /** Finds HZ by comparing jiffies with the monotonic clock, read at the same moment. */
     public static Jiffies calibrate(long jiffies, long nanos) {
         int bestHz = HZ_VALUES[0];
         long minErrorMs = Long.MAX_VALUE;

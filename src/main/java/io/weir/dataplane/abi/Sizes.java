@@ -5,11 +5,10 @@ import io.weir.model.Settings;
 import java.util.Optional;
 
 /**
- * Sizes the BPF maps. The flow table gets about three 64-byte slots for each allowed connection. An IPv4 flow uses one
- * slot, and an IPv6 flow uses two. The spare slots hold half-open flows and keep lookups short.
+ * Computes the sizes of the BPF maps. Each connection gets about three flow slots: IPv6 needs two, and half-open flows
+ * need room too.
  *
- * @param totals whether to reserve traffic counters for all flows. If false, there is still room for up to 65,536
- *     flows, in case statistics are enabled later. Running out of counters is reported as {@code no_memory}
+ * @param totals true to reserve traffic counters for every flow, false for at most 65,536
  * @param maxReplicas the maximum number of flows replicated from peers
  */
 public record Sizes(int maxConnections, boolean totals, int maxReplicas) {
@@ -51,15 +50,12 @@ public record Sizes(int maxConnections, boolean totals, int maxReplicas) {
         return Math.toIntExact(Math.max(MIN_BUCKETS, groups * BUCKETS_TRIED));
     }
 
-    /**
-     * Returns the number of buckets in the map of NAT source ports, which is resized along with the flow table. The map
-     * has a minimum size, because even a node with few open connections can have many ports in TIME-WAIT.
-     */
+    /** The bucket count of the NAT port map. The minimum leaves room for ports in TIME-WAIT. */
     public int portBuckets() {
         return Math.max(MIN_PORT_BUCKETS, buckets() / 2 * 7);
     }
 
-    /** The flow count at or above which new UDP and DSR flows stay evictable, because they are easy to spoof. */
+    /** The number of flows at which the table counts as nearly full. */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }

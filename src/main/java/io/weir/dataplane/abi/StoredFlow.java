@@ -42,7 +42,10 @@ public final class StoredFlow {
         return state() != FlowState.NONE;
     }
 
-    /** Visits each record of a bucket. Returns false as soon as the visitor does, leaving the cursor on that record. */
+    /**
+     * Visits each flow in a bucket. Stops and returns false if the visitor returns false. This object then still points
+     * to that flow.
+     */
     public boolean forEach(MemorySegment key, MemorySegment value, Predicate<StoredFlow> visitor) {
         MemorySegment.copy(value, ValueLayout.JAVA_BYTE, SLOTS.offset(), bucket, 0, bucket.length);
         firstIndex = key.get(ValueLayout.JAVA_INT, 0) << SLOT_BITS;
@@ -156,7 +159,7 @@ public final class StoredFlow {
         return new TranslatedSource(new Flow.Peer(address, port), (mode & FlowAbi.MODE_HOST_SOURCE) != 0);
     }
 
-    /** Returns the encoded {@link Tunnel}, or 0 if there is none. DSR flows reuse {@code client_hop} to store it. */
+    /** Returns the encoded {@link Tunnel}, or 0 if there is none. DSR flows store it in {@code client_hop}. */
     public int tunnel() {
         return hasMode(FlowAbi.MODE_DSR) ? getInt(FlowAbi.Flow.CLIENT_HOP) : 0;
     }

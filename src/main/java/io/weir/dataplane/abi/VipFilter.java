@@ -5,17 +5,14 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Optional;
 
-/**
- * A Bloom filter of the VIPs, which lets the data path quickly skip other traffic. The bits are inverted: if an address
- * hashes to a 1 bit, it is certainly not a VIP. VIPs can be added to the filter, but not removed.
- */
+/** A Bloom filter of the VIPs, used to skip other traffic quickly. It is inverted: a set bit means "not a VIP". */
 public final class VipFilter {
 
     private static final int BITS = 128;
 
     private final int[] words;
 
-    /** Restores a filter from the 32-bit words of {@code settings.no_vips}. */
+    /** Creates a filter from its raw bitmap. */
     public VipFilter(int... words) {
         this.words = words.clone();
     }
@@ -28,7 +25,7 @@ public final class VipFilter {
         return filter;
     }
 
-    /** Adds a VIP, or all addresses if the argument is empty. The filter is inverted, so adding clears bits. */
+    /** Makes the filter match a listener's VIP. A listener without a VIP matches everything. */
     public void add(Optional<IpAddress> listener) {
         if (listener.isEmpty()) {
             Arrays.fill(words, 0);

@@ -117,17 +117,10 @@ public final class Attachments {
     }
 
     /**
-     * Replaces the attached BPF programs one by one, each atomically. If a new program creates a flow, an old
-     * program may not recognize the flow's replies. So the programs that receive replies are replaced first:
+     * Replaces the attached BPF programs one by one. Interfaces that face the targets go first, because an old program
+     * may not recognize replies to a new program's flows.
      *
-     * <ol>
-     * <li>Target-facing interfaces, which receive replies.
-     * <li>Client-facing interfaces, which create flows.
-     * <li>Egress hooks, which are only a fallback for the ingress hooks above.
-     * </ol>
-     *
-     * @param listenInterfaces the names of the client-facing interfaces
-     * @param onReplaced called after each hook is replaced
+     * @param onReplaced called after each replacement
      */
     public void replacePrograms(Set<String> listenInterfaces, Runnable onReplaced) {
         Comparator<String> listeningLast = Comparator.comparing(listenInterfaces::contains);
@@ -236,11 +229,7 @@ public final class Attachments {
     }
 
     /**
-     * Reattaches the data path to NICs whose settings have changed, because a driver checks only at attach time whether
-     * its settings allow XDP. For example, if the MTU is now too large for XDP, staying attached could silently drop
-     * large packets. Conversely, the new settings may allow XDP where the old ones did not.
-     *
-     * @param beforeDetach called with the interface's name before XDP is detached
+     * Reattaches XDP to NICs whose settings have changed. Drivers check settings such as the MTU only at attach time.
      */
     public void reattachChangedInterfaces(Consumer<String> beforeDetach) {
         followRenames();

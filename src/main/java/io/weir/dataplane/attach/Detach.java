@@ -54,10 +54,7 @@ public final class Detach {
         });
     }
 
-    /**
-     * Tells the kernel to stop refreshing the next hops' ARP and NDP entries. All Weir data paths on a host share these
-     * entries, so only the last one to detach does this. The others may have no running daemon to restore them.
-     */
+    /** Stops refreshing the ARP and NDP entries of next hops, unless another Weir instance is on this host. */
     private static void releaseNextHops(HostRecord record, List<String> messages) {
         int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;
         if (released > 0) {

@@ -17,13 +17,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Chooses how to attach the data path to an interface. A physical NIC gets native XDP, which is the fastest. Other
- * interfaces get TC, which sees the same packets as generic XDP but has more metadata.
- *
- * <p>The operator can force native XDP with {@code :native}. That works on a veth, but fails on a VLAN, a bridge or a
- * macvlan. For a bridge, the operator can listen on one of the bridge's ports instead.
- */
+/** Chooses how to attach the data path. By default, physical NICs use native XDP, and other interfaces use TC. */
 public final class ModeChoice {
 
     private static final Logger LOG = LoggerFactory.getLogger(ModeChoice.class);
@@ -106,11 +100,10 @@ public final class ModeChoice {
     }
 
     /**
-     * Loads the XDP program as a separate step, so that a verifier error is not mistaken for missing driver support.
+     * Checks that the kernel accepts the XDP program.
      *
-     * @param configured the value of {@code :xdp-mode}
-     * @return {@code chosen}, or TC if loading fails in {@code :auto} mode
-     * @throws DataplaneException if loading fails in any other mode
+     * @return {@code chosen} on success, or TC as a fallback
+     * @throws DataplaneException if the program is rejected and the user explicitly asked for XDP
      */
     public static Attachment loadOrFallBack(
             NetworkLink link, XdpMode configured, Attachment chosen, BpfObjects objects) {

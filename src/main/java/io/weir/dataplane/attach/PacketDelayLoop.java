@@ -26,11 +26,9 @@ public final class PacketDelayLoop {
 
     public enum Use {
         /**
-         * Holds back packets that arrive too early. IP fragments wait for their first fragment. TCP segments wait for
-         * the target to acknowledge the PROXY header. See {@code bpf/output/fragment_queue.h}.
-         *
-         * <p>Packets wait by looping through a veth pair, at 20,000 rounds per second. A higher rate would release them
-         * sooner, but each round costs about 2 µs of CPU time.
+         * A queue for packets that cannot be forwarded yet, such as a fragment that overtook the first one. Packets are
+         * retried 20,000 times per second, a trade-off between delay and CPU load. See {@code
+         * bpf/output/fragment_queue.h}.
          */
         FRAGMENTS(
                 DelayInterfaces.FRAGMENTS,
@@ -38,8 +36,7 @@ public final class PacketDelayLoop {
                 BpfObjects.WAIT,
                 "datagrams whose fragments arrive out of order are lost, and large first requests after a PROXY header are delayed"),
         /**
-         * Drives the timeouts of SNI routing. One packet loops through the veth pair forever, and each arrival runs a
-         * BPF program that checks for expired timers. See {@code bpf/sni/tick.h}.
+         * Uses a looping packet as a clock, to check for SNI timeouts 20 times a second. See {@code bpf/sni/tick.h}.
          */
         TICK(
                 DelayInterfaces.TICK,
@@ -92,10 +89,7 @@ public final class PacketDelayLoop {
         }
     }
 
-    /**
-     * Tells the BPF programs which veth interface to use for delaying packets; 0 means none. For {@code Use.FRAGMENTS},
-     * this also resets the state of the fragment queue.
-     */
+    /** Tells the BPF programs which interface delays packets; 0 means none. */
     private void publish(int interfaceIndex) {
         txIfindex = interfaceIndex;
         if (use == Use.TICK) {

@@ -45,8 +45,7 @@ public final class TcHook {
         this.pins = record.pins();
         this.record = record;
         this.owned = new OwnedInterfaces(record);
-        // An older Weir version may have attached clsact filters, because it did not detect the kernel's backported TCX
-        // support. Keep using those filters: adding a TCX link would run the program twice.
+        // If an older Weir left TC filters attached, keep using them. Adding a link would run the program twice.
         this.kind = kind == Kind.LINK && hasFilters() ? Kind.FILTER : kind;
     }
 
@@ -55,10 +54,7 @@ public final class TcHook {
                 .anyMatch(index -> filter(index, TcDirection.INGRESS).query().isPresent());
     }
 
-    /**
-     * Returns the interfaces to search for Weir's clsact filters. A filter leaves no pin in bpffs that would show where
-     * it is attached, so all of Weir's interfaces must be searched.
-     */
+    /** Returns the interfaces that may have one of Weir's TC filters. */
     Set<String> filterInterfaces() {
         return kind == Kind.FILTER ? owned.existing().keySet() : Set.of();
     }
@@ -75,7 +71,7 @@ public final class TcHook {
         return kind == Kind.FILTER && filter(index, direction).query().isPresent();
     }
 
-    /** Lists the ingress programs that run before Weir's and may consume packets. */
+    /** Lists the TC ingress programs that see packets before Weir does. */
     List<String> programsBefore(String name, int index) {
         if (kind == Kind.FILTER) {
             return filter(index, TcDirection.INGRESS).earlierFilters();
@@ -105,7 +101,7 @@ public final class TcHook {
             }
         }
         if (kind == Kind.FILTER) {
-            // Set the marker even if the filter was already attached, because older Weir versions set no marker.
+            // Always record that a TC filter is attached, because older Weir versions did not.
             pins.markFilters(true);
         }
     }

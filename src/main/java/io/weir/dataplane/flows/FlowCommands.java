@@ -19,8 +19,7 @@ import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 
 /**
- * Sends commands that read or change single flows to a BPF program, and returns the results. Java does not write the
- * flow table directly, because packets change the table concurrently. Thread-safe.
+ * Reads and modifies flows through a BPF program, because direct writes would race with packet processing. Thread-safe.
  */
 public final class FlowCommands implements AutoCloseable {
 
@@ -67,10 +66,7 @@ public final class FlowCommands implements AutoCloseable {
         });
     }
 
-    /**
-     * Visits the local flow of each key, in list order. For speed, a BPF program looks up the keys in batches. That
-     * avoids a system call and a copy of a whole hash bucket for each key.
-     */
+    /** Looks up the keys in batches, and passes each flow found to the visitor, in order. */
     void read(List<Cursor> keys, Consumer<StoredFlow> visitor) {
         StoredFlow record = new StoredFlow();
         Batch<Cursor> batch = new Batch<>(

@@ -100,7 +100,7 @@ public final class FlowEvents implements EventSource {
     }
 
     private RawEvent.End end(MemorySegment record, int flags) {
-        // Subtract one jiffy for rounding error, so that the connection never appears to end before its last packet.
+        // Rounding can make the idle time one jiffy too long.
         long idle = Math.max(0, Event.IDLE.get(record) - 1);
         Duration duration = jiffies.duration(Event.DURATION.get(record));
         Flow.Totals totals = new Flow.Totals(

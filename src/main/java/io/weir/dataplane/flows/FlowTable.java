@@ -143,7 +143,7 @@ public final class FlowTable {
 
         TrackedFlow read(StoredFlow stored) {
             boolean isOpen = stored.isOpen();
-            // Avoid capturing lambdas here. Weir runs without the C2 JIT compiler, so they are slow to create.
+            // No lambdas here: they are slow to create, because Weir runs without the C2 compiler.
             Flow flow = new Flow(
                     stored.client(),
                     stored.vip(),

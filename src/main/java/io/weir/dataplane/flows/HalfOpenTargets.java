@@ -15,11 +15,8 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Counts each target's half-open flows, so that a drain can wait for them too. Such flows can carry real traffic: a
- * one-way UDP stream can stay half-open, and so can a TCP connection if the flow table is full. Not thread-safe.
- *
- * <p>The data path keeps one counter per target. To split that count by proxy, this class must scan the flow table. A
- * scan blocks the caller, so it runs at most once a second, and less often for a large table.
+ * Counts each target's half-open flows. A drain must wait for them, because they can carry real traffic, such as
+ * one-way UDP. Not thread-safe.
  */
 public final class HalfOpenTargets {
 
@@ -31,7 +28,7 @@ public final class HalfOpenTargets {
     /** A drain waits this long for replies after the last datagram of a {@code :per-datagram} flow. */
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(3);
 
-    /** If a target has not acknowledged a flow's PROXY header, a drain ignores the flow after this idle time. */
+    /** How long a drain waits for a flow that is stuck sending its PROXY header. */
     private static final Duration HEADER_TIMEOUT = Duration.ofSeconds(30);
 
     private final BpfMap table;
@@ -93,10 +90,7 @@ public final class HalfOpenTargets {
         return counts;
     }
 
-    /**
-     * Whether this half-open flow has been idle for so long that a drain should ignore it. Otherwise the drain could
-     * wait for hours, for example for a PROXY protocol handshake that a failover has interrupted.
-     */
+    /** Whether a drain should stop waiting for this idle flow. */
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);
         boolean hasHeader = stored.hasMode(FlowAbi.MODE_PROXY_V1 | FlowAbi.MODE_PROXY_V2);
@@ -104,10 +98,7 @@ public final class HalfOpenTargets {
                 || (stored.state() == FlowState.SYN_RECEIVED && hasHeader && idle > jiffies.of(HEADER_TIMEOUT));
     }
 
-    /**
-     * Whether this is a half-open DSR flow whose SYN Weir never saw. For example, a stray RST after a failover creates
-     * such a flow. A drain does not wait for these flows, because they can linger for hours.
-     */
+    /** Whether this half-open DSR flow began without a SYN. Such flows can linger for hours, so drains ignore them. */
     private static boolean isUnconfirmedDsrAdoption(StoredFlow stored) {
         return (stored.state() == FlowState.PICKED_UP || stored.state() == FlowState.PICKED_UP_FIN)
                 && stored.hasMode(FlowAbi.MODE_DSR);

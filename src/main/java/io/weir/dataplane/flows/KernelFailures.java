@@ -83,7 +83,7 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
         return found;
     }
 
-    /** Whether this flow's timeout would count as a failed handshake. Must match has_failed() in weir_expire.bpf.c. */
+    /** Whether the flow is still in its TCP handshake. Keep in sync with has_failed() in weir_expire.bpf.c. */
     private static boolean isHandshakePending(StoredFlow stored) {
         return (stored.state() == FlowState.SYN_SENT || stored.state() == FlowState.SYN_RECEIVED)
                 && ((stored.get(FlowAbi.Flow.ANSWERED) & FlowAbi.ANSWERED_UNPROVEN) == 0

@@ -25,10 +25,10 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * The BPF map {@code persistence}, which remembers each client's server. A write from Java can overwrite a concurrent
- * write from BPF. The periodic scan of the flow table repairs such lost updates.
+ * The session persistence table in the kernel. A write from Java can overwrite a concurrent one from BPF, but the
+ * periodic flow scan repairs that.
  *
- * @param clock the BPF clock, in jiffies
+ * @param clock the current time in jiffies
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
     /** New entries from peers are backdated by this much, or they would look like local changes and be sent back. */

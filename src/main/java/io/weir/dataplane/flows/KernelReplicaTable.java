@@ -26,11 +26,9 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The flows that are replicated from peers (replicas). They are stored in the kernel's flow table, so they survive a
- * restart, and the data path can take them over even while Weir is stopped. This class changes the table through
- * commands to a BPF program, because packets change the same table concurrently.
+ * Stores copies of the peers' flows in the kernel, where they survive a restart.
  *
- * <p>Any thread may read the counts. The other methods are not thread-safe.
+ * <p>Not thread-safe, except for reading the counts.
  */
 public final class KernelReplicaTable implements Replicas {
 
@@ -77,7 +75,7 @@ public final class KernelReplicaTable implements Replicas {
         onUnknownFlows = receiver;
     }
 
-    /** Returns the subset of {@code targets} that replicated flows use. Scans the flow table. Thread-safe. */
+    /** Scans the peers' flows to find which of these targets are still in use. Thread-safe. */
     public Set<Endpoint> usedTargets(Set<Endpoint> targets) {
         Set<Endpoint> unused = new HashSet<>(targets);
         if (!targets.isEmpty() && size() > 0) {
@@ -104,7 +102,7 @@ public final class KernelReplicaTable implements Replicas {
             switch (result) {
                 case FlowCommandAbi.ORDER_KEPT -> kept.add(flow);
                 case FlowCommandAbi.ORDER_REFUSED -> refused.add(flow);
-                // Skip this flow: the table has a newer one for the same client socket, sent by a different peer.
+                // The table already has a newer flow with this key.
                 case FlowCommandAbi.ORDER_OUTDATED -> {}
                 default -> {
                     stored[0]++;
@@ -198,7 +196,7 @@ public final class KernelReplicaTable implements Replicas {
         return owners.findId(owner).map(id -> applyTo(operation, id, filter)).orElse(0L);
     }
 
-    /** Runs a data path command on the replicas of the peer with this id, and returns how many it changed. */
+    /** Applies an operation to the flows replicated from one peer. Returns the number changed. */
     private long applyTo(int operation, int owner, Predicate<FlowRecord> filter) {
         long now = commands.now();
         IntFunction<IpAddress> addresses = SourceTable.reader(maps);

@@ -94,10 +94,7 @@ public final class OwnFlowTable implements OwnFlows {
         }
     }
 
-    /**
-     * Whether to replicate a flow. Timed-out UDP flows are excluded, because the peers already regard them as closed.
-     * If such a flow becomes active again, the peers receive it as a new flow.
-     */
+    /** All confirmed flows are replicated, except UDP flows that have timed out. */
     private static boolean isSentToPeers(StoredFlow stored) {
         FlowState state = stored.state();
         return state.isConfirmed() && (state != FlowState.SILENT || stored.protocol() != Protocol.UDP.number());

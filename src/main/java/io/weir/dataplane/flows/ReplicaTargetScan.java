@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Scans the flow table for targets that replicated flows still use. The data path must keep these targets, even after
- * the operator removes them from the configuration. The scan runs on demand, in a background thread.
+ * A target that is removed from the configuration must be kept while a peer has flows to it. This class looks for such
+ * flows in a background thread.
  */
 public final class ReplicaTargetScan implements AutoCloseable {
 
@@ -30,10 +30,7 @@ public final class ReplicaTargetScan implements AutoCloseable {
     private final BpfMaps maps;
     private final TargetTable targets;
 
-    /**
-     * The configured targets that had no replicated flows in the last scan. The opposite set (targets with flows) could
-     * grow without limit, because peers may use targets that are not configured here.
-     */
+    /** The targets that had no replicated flows in the last scan. */
     private Optional<Set<Endpoint>> unusedTargets = Optional.empty();
 
     private Optional<Thread> scan = Optional.empty();
@@ -45,10 +42,7 @@ public final class ReplicaTargetScan implements AutoCloseable {
         this.targets = targets;
     }
 
-    /**
-     * Whether a peer's flow uses this target, according to the last scan. To be safe, returns true if there is no
-     * recent scan, or if the target was added after the scan.
-     */
+    /** Whether any peer has a flow to this target. Returns true when in doubt. */
     public synchronized boolean isUsed(int target) {
         if (FlowCommandAbi.ShadowState.ALL.get(maps.map(MapShape.SHADOW_STATE).get(0)) == 0) {
             return false;

@@ -7,21 +7,16 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/**
- * The veth pairs that Weir creates on the host. FRAGMENTS and TICK delay packets; see {@link
- * io.weir.dataplane.attach.PacketDelayLoop}. ROUTES is used for route lookups.
- */
+/** The veth pairs that Weir creates for its own use. */
 public enum DelayInterfaces {
     FRAGMENTS(0),
     TICK(2),
     /**
-     * The veth pair for BPF route lookups. Each lookup must name an ingress interface that has IP forwarding enabled.
-     * If a packet arrived on an interface without forwarding, the lookup names this veth instead. The veth stays down
-     * and carries no packets.
+     * A veth pair for BPF route lookups, which require an interface with IP forwarding enabled. It carries no packets.
      */
     ROUTES(4);
 
-    /** The entry type under which {@link HostRecord} lists these interfaces. */
+    /** The label for these interfaces in Weir's undo log. */
     static final String KIND = "waiting-line";
 
     /** The veth's queue limit. Weir queues at most 32 MiB (512 fragments of 64 KiB); this is doubled for safety. */

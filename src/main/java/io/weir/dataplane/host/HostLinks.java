@@ -119,8 +119,8 @@ public record HostLinks(
     }
 
     /**
-     * Returns the (ifindex, MAC) keys of the map {@code local_macs}. An interface accepts its own MAC and the MACs of
-     * devices on top of it, such as VLANs. Every MAC is also listed under ifindex 0, which means any interface.
+     * Returns the MAC addresses that each interface accepts, as packed (ifindex, MAC) pairs. Ifindex 0 means any
+     * interface.
      */
     public Set<Long> localMacs() {
         Set<Long> localMacs = new LinkedHashSet<>();

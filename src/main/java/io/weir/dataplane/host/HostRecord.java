@@ -18,12 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file that records each change to an interface or sysctl before Weir makes it, so that {@code weir detach} can undo
- * the change even after a crash. Each line is a tab-separated {@link Entry}. The file is in {@code /run}, because a
- * reboot undoes the changes anyway.
- *
- * <p>A host can run several data paths, each with a file named after its pin path. They read each other's files, so
- * that only the last one to detach restores a shared sysctl.
+ * An undo log of Weir's changes to interfaces and sysctls. Each change is logged before it is made, so {@code weir
+ * detach} can undo it even after a crash.
  */
 public final class HostRecord {
 
@@ -120,7 +116,7 @@ public final class HostRecord {
                         + DataPathLocations.nsenterCommand(cookie).orElse("nsenter --net") + ")");
     }
 
-    /** Records the current network namespace in a file, so that other Weir instances can find this instance. */
+    /** Records our network namespace, so that other Weir instances can find us. */
     public void open() {
         add(List.of(new Entry(NAMESPACE, currentNamespace(), "")));
     }
@@ -138,7 +134,10 @@ public final class HostRecord {
                 .toList();
     }
 
-    /** Returns the pin directories of all recorded data paths that are visible in this mount namespace. */
+    /**
+     * Lists the directories in which Weir instances have pinned their BPF objects. Finds only those visible in this
+     * mount namespace.
+     */
     static List<Path> allPinPaths() {
         if (!Files.isDirectory(DIRECTORY)) {
             return List.of();

@@ -31,8 +31,8 @@ public enum KernelFeature {
     }
 
     /**
-     * Returns the features that the kernel lacks. The Optional is empty if this thread has no permission to load BPF
-     * programs. A missing {@link #JIT} is reported alone, because the other probes need it.
+     * Returns the missing kernel features, or {@code Optional.empty()} if probing is not permitted. The other probes
+     * need the JIT, so it is checked first.
      */
     static Optional<List<KernelFeature>> missing() {
         return KernelProbes.ifPermitted()

@@ -9,12 +9,10 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Explains why a kernel refused the data path. The features are probed only after a refusal, so a normal start does
- * not wait for the probes.
+ * Explains why the kernel refused to load the data path.
  *
- * @param release the kernel's release, used only in messages. The release does not tell which features the kernel has,
- *     because distributions backport features.
- * @param probe returns the features that the kernel lacks; empty if this process may not probe them
+ * @param release the kernel version, for messages only
+ * @param probe lists the missing kernel features, if probing is permitted
  */
 public record KernelRequirements(String release, Supplier<Optional<List<KernelFeature>>> probe) {
 

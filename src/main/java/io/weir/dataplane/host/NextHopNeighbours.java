@@ -14,12 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the kernel keep the neighbour entries of next hops up to date. XDP bypasses the neighbour table, so the kernel
- * would never resolve these addresses again by itself. If a next hop were replaced by another machine, packets would
- * then go to the old MAC address forever.
- *
- * <p>The entries are marked with {@link #PROTOCOL}, and outlive the process until {@code weir detach}. Permanent
- * entries and those of other programs are not changed. Not thread-safe.
+ * Keeps the kernel's neighbour entries for next hops fresh. XDP traffic does not trigger ARP, so a changed MAC address
+ * would otherwise go unnoticed. Not thread-safe.
  */
 public final class NextHopNeighbours {
 
@@ -27,8 +23,8 @@ public final class NextHopNeighbours {
     static final int PROTOCOL = 119;
 
     /**
-     * Every 15 s, Weir probes the neighbours whose MAC address has not been confirmed for this long. A changed MAC
-     * address is thus noticed within two rounds (30 s).
+     * A neighbour is probed again if its MAC address was last confirmed more than this many seconds ago. Keep this
+     * below the polling interval of 15 s.
      */
     private static final int MAX_AGE_SECONDS = 12;
 
@@ -45,10 +41,7 @@ public final class NextHopNeighbours {
         this.record = new HostRecord(pinPath);
     }
 
-    /**
-     * Keeps these next hops resolved in the kernel's neighbour table, and releases those no longer needed. If this is
-     * the host's only Weir instance, the first call also releases the entries that an earlier process left behind.
-     */
+    /** Asks the kernel to keep the MAC addresses of these next hops up to date. Each call replaces the previous set. */
     public void keepResolved(Set<NextHop> needed) {
         try (Neighbours table = new Neighbours()) {
             Map<NextHop, Entry> present = byHop(table);

@@ -38,11 +38,8 @@ public record PinDirectory(Path root) {
     }
 
     /**
-     * Creates the directories. Refuses a directory that belongs to another user, because anyone can create directories
-     * in a BPF file system.
-     *
-     * <p>All users may list the directory {@code links}, because the script {@code weir-ready} needs to. Only the owner
-     * may list the other directories.
+     * Creates the pin directories. Fails if another user owns one. {@code links} is world-readable for the {@code
+     * weir-ready} script.
      */
     public void prepare() {
         requireUsable();

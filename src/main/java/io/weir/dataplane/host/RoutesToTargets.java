@@ -38,7 +38,7 @@ public final class RoutesToTargets implements AutoCloseable {
         return table.sourceTo(address.bytes(), zone).map(source -> route(source, address));
     }
 
-    /** Like {@link #to}, but also finds a route to a target on this host. Needed for IPv4/IPv6 translation. */
+    /** Returns the route to a target, even if the target is on this host. */
     public Optional<Route> toLocalOrRemote(Endpoint target) {
         return to(target)
                 .or(() -> table.sourceToLocal(target.address().bytes()).map(source -> route(source, target.address())));

@@ -12,9 +12,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Sets the forwarding and route_localnet sysctls on macvlans, VLANs and bridges on top of Weir's interfaces. These
- * devices need the sysctls too, because they may receive packets that the data path passes to the kernel. Call {@link
- * #prepare} again when devices appear; for example, keepalived creates macvlans whenever it starts.
+ * Applies Weir's sysctls to devices stacked on its interfaces, such as VLANs and bridges. Call {@link #prepare}
+ * whenever a device appears.
  */
 public final class StackedDevices {
 
@@ -57,8 +56,8 @@ public final class StackedDevices {
     }
 
     /**
-     * Undoes Weir's {@code route_localnet} setting on keepalived's macvlans of this interface. Call this before
-     * detaching the data path: without its filtering, the setting would let other hosts reach 127.0.0.0/8.
+     * Resets {@code route_localnet} on keepalived's macvlans. That sysctl is safe only while Weir filters packets, so
+     * call this before detaching.
      */
     public void restoreLocalnet(String name) {
         uppers(Set.of(name))
@@ -72,9 +71,8 @@ public final class StackedDevices {
     }
 
     /**
-     * Whether the device is one of keepalived's macvlans, on which {@code route_localnet} is safe. That sysctl admits
-     * packets with forged loopback addresses, so the data path must see and filter all of a device's packets. This
-     * holds for keepalived's macvlans, which are in private mode, but not for bridges or other macvlans.
+     * Whether this is one of keepalived's macvlans. On other devices, {@code route_localnet} is unsafe, because packets
+     * can bypass Weir's filter.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);

@@ -62,9 +62,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Enables IPv6 forwarding on an interface. Linux also requires {@code conf/all/forwarding}, and writing that
-     * overwrites every interface's setting. So the old settings are saved first, to be restored later. As a side effect
-     * of forwarding, interfaces ignore router advertisements unless their {@code accept_ra} is 2.
+     * Enables IPv6 forwarding. This affects every interface, so all their settings are saved first. Note that a
+     * forwarding interface ignores router advertisements by default.
      */
     public void forwardIpv6(String interfaceName) {
         if (!Files.isDirectory(ROOT.resolve("ipv6"))) {
@@ -101,8 +100,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Allows packets from this interface to reach loopback addresses. As a side effect, the kernel could send ARP
-     * requests from 127.0.0.1, which neighbours ignore. To prevent that, this method also sets {@code arp_announce}.
+     * Enables {@code route_localnet}. The kernel could then use 127.0.0.1 as an ARP source address, so {@code
+     * arp_announce} is set to prevent that.
      */
     public void routeLocalnet(String interfaceName) {
         String localnet = "ipv4/conf/" + interfaceName + LOCALNET;
@@ -111,10 +110,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Restores the sysctl {@code route_localnet}. While it is on, only the data path keeps other hosts from reaching
-     * this host's loopback addresses. So call this method before detaching the data path.
-     *
-     * @param interfaceName the interface, or empty for all interfaces
+     * Restores {@code route_localnet} on one interface, or on all if none is given. Call this before detaching, or
+     * other hosts could reach 127.0.0.0/8.
      */
     public void restoreLocalnet(Optional<String> interfaceName) {
         restore(entry -> interfaceName
@@ -122,10 +119,7 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
                 .orElse(entry.subject().endsWith(LOCALNET)));
     }
 
-    /**
-     * Lets this host connect to its own VIPs, by setting two sysctls on lo. {@code accept_local} makes the kernel
-     * accept redirected packets with a local source address. {@code route_localnet} allows replies to 127.0.0.0/8.
-     */
+    /** Lets this host connect to its own VIPs. */
     public void acceptLocal() {
         enable(List.of("ipv4/conf/" + LOOPBACK + "/accept_local", "ipv4/conf/" + LOOPBACK + LOCALNET));
     }
@@ -138,9 +132,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Creates an interface with forwarding enabled. Turning on IPv6 forwarding for an existing interface makes the
-     * kernel drop all default routes learned from router advertisements. To avoid that, this method briefly turns on
-     * forwarding in {@code conf/default}, so that the new interface inherits the setting.
+     * Creates an interface with forwarding already on. Enabling it later would make the kernel drop its autoconfigured
+     * IPv6 default routes.
      */
     static void createForwarding(String interfaceName, Runnable create) {
         HostRecord.withHostLock(() -> {
@@ -247,10 +240,7 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
         return changed;
     }
 
-    /**
-     * If another Weir instance has changed this sysctl, copies the original value that it saved. Every instance needs
-     * that value, because the last one to detach restores the sysctl.
-     */
+    /** Copies a sysctl's original value from another Weir instance, so that either instance can restore it. */
     private void inherit(String path) {
         record.others().stream()
                 .flatMap(other -> other.find(KIND, path).stream())

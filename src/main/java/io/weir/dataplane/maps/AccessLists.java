@@ -57,9 +57,9 @@ final class AccessLists {
     }
 
     /**
-     * Deletes all access lists except those with the given ids.
+     * Deletes the unused access lists.
      *
-     * @param isComplete true if {@code writtenIds} is known to include every list in the BPF map
+     * @param isComplete false to force a scan of the BPF map
      */
     void retain(Set<Long> used, boolean isComplete) {
         if (writtenIds.retainAll(used) || !isComplete) {

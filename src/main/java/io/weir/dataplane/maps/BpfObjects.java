@@ -189,8 +189,8 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
     }
 
     /**
-     * Starts the BPF timer that removes expired flows. Call this whenever the programs have been loaded, because a
-     * running timer would keep calling the old program.
+     * Starts the BPF timer that removes expired flows. Call this after every program load, or the timer keeps running
+     * the old code.
      */
     public void startExpiry() {
         armExpiryTimer(program(EXPIRE)::run, LockSupport::parkNanos);
@@ -244,8 +244,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
 
     private BpfObject load(String name, UnaryOperator<byte[]> patch, Set<String> toLoad) {
         BpfObject object;
-        // Opening an object file briefly needs megabytes of heap. The lock keeps the parallel loads at startup from all
-        // needing that memory at once.
+        // Open one file at a time, because each needs megabytes of heap.
         synchronized (openLock) {
             object = BpfObject.open(name, patch.apply(files.elf(name)), KernelTypes.FILE);
         }

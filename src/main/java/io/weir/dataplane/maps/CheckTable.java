@@ -12,15 +12,13 @@ import io.weir.model.IpAddress;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 
-/** Writes the BPF map {@code checks}, which routes health checks to direct server return targets. Thread-safe. */
+/** Tells the data path which connections are DSR health checks. Thread-safe. */
 public record CheckTable(BpfMap checks) {
 
     /**
-     * Registers a health check of a direct server return target. The data path then readdresses the check's packets to
-     * the VIP, so that they look like client traffic. See {@code bpf/output/check.h}.
+     * Makes a health check reach its target the same way as client traffic. See {@code bpf/output/check.h}.
      *
-     * @param localPort the check's local port
-     * @param client the packets' new source address; needed only if the target and the VIP differ in IP version
+     * @param client the source address to use if the target and the VIP differ in IP version
      */
     public void put(
             int localPort, Endpoint target, IpAddress vip, DirectReturn directReturn, Optional<IpAddress> client) {

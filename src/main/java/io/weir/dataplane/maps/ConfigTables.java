@@ -51,10 +51,9 @@ public final class ConfigTables implements AutoCloseable {
     }
 
     /**
-     * Prepares the maps at startup. Only the process that owns the maps may call this.
+     * Prepares the maps at startup. Only their owner may call this.
      *
-     * @param addFlows called only if the VIP filter must be rebuilt. It must add the VIPs of existing flows, because a
-     *     flow can outlive its listener
+     * @param addFlows adds the VIPs of all existing flows to the given filter
      */
     public void initialize(Consumer<VipFilter> addFlows) {
         guards.initialize(targets.read());

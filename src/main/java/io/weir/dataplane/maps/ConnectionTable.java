@@ -10,12 +10,12 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 
 /**
- * Deletes the counters of removed proxies and targets from the maps {@code connections} and {@code failure_counts}.
- * Deletion is batched, but a removed target's counters are always gone before a new target gets its index.
+ * Deletes the connection and failure counters of removed proxies and targets, in batches. A target's counters must be
+ * gone before its index is reused.
  */
 final class ConnectionTable {
 
-    /** Deleting stale counters takes up to tens of ms, so wait until this many targets or listeners were removed. */
+    /** A cleanup can take tens of milliseconds, so removals are batched. */
     private static final int REMOVALS_PER_CLEANUP = 256;
 
     private final BpfMap connections;
@@ -24,8 +24,8 @@ final class ConnectionTable {
     private final TargetTable targets;
 
     /**
-     * Counts removed targets and listeners, whose counters {@link #cleanUp} must delete. Starts at 1 to force a first
-     * cleanup, because a previous Weir process may have left stale counters in the BPF maps.
+     * The number of removals since the last cleanup. Starts at 1, because a previous process may have left stale
+     * counters.
      */
     private int removals = 1;
 
@@ -54,7 +54,7 @@ final class ConnectionTable {
         connections.removeIf((key, value) -> {
             boolean isConfigured = knownProxies.contains(TargetAbi.ConnectionKey.PROXY.getInt(key))
                     && isKnown.test(TargetAbi.ConnectionKey.TARGET.getInt(key));
-            // Keep counters that are above 0, because the data path decrements them when the connections end.
+            // A removed target may still have open connections, which need their counters.
             return !isConfigured
                     && PerCpu.sum(connections, value, TargetAbi.ConnectionCounts.ACTIVE, 0) <= 0
                     && PerCpu.sum(connections, value, TargetAbi.ConnectionCounts.OPEN, 0) <= 0;

@@ -59,7 +59,7 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
         }
     }
 
-    /** The statistics of the BPF timer that removes expired flows, since the timer's map was created. */
+    /** Statistics from the BPF timer that removes expired flows. */
     public record Expiry(long flows, long expired, long slices, long rounds, long halfOpen) {}
 
     public Map<Reason, Long> packetsByReason() {
@@ -301,13 +301,8 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
     }
 
     /**
-     * Returns the two values of the metric {@code lb_table_entries}:
-     * <ul>
-     * <li>"flows": two entries per established connection, one for each direction. This includes idle and deleted
-     *     connections that are still in the table.
-     * <li>"half_open_flows": one entry per TCP handshake or {@code :per-datagram} flow. The expiry scan updates this
-     *     value every few seconds.
-     * </ul>
+     * Returns the usage and capacity of the flow table. An established connection counts twice, once per direction. The
+     * half-open count can be a few seconds old.
      */
     @Override
     public Map<String, Table> tables() {

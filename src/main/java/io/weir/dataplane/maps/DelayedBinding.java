@@ -16,15 +16,11 @@ public final class DelayedBinding {
     private DelayedBinding() {}
 
     /**
-     * Loads the SNI program with its maps, and enables the main program's tail call to it. An existing SYN cookie
-     * secret is kept, because clients may hold cookies that were made with it.
+     * Starts SNI routing. Keeps any existing SYN cookie secret, so that handshakes in progress can finish. Never keeps
+     * an older version's program, because its scratch memory layout may differ.
      *
-     * <p>If the kernel refuses the program, the tail call is disabled, and packets that need SNI routing are dropped.
-     * Keeping the previous Weir version's SNI program would be unsafe: it shares scratch memory with the main program,
-     * and the layout of that memory may have changed.
-     *
-     * @return the reason if the kernel refuses the program
-     * @throws io.weir.linux.KernelException if loading fails for another reason
+     * @return an error if the kernel rejects the BPF program; SNI traffic is then dropped
+     * @throws io.weir.linux.KernelException on any other failure
      */
     public static Optional<String> start(BpfObjects objects) {
         BpfMap map = objects.map(MapShape.HELLO_STATE);

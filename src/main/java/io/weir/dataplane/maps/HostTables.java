@@ -37,7 +37,7 @@ public final class HostTables {
     private final BpfMaps maps;
     private final BpfMap links;
 
-    /** Stops redirects to a NIC that refused XDP frames. {@code untilNanos} is a {@link System#nanoTime} value. */
+    /** Records that XDP must avoid a failing NIC until the given {@link System#nanoTime}. */
     private record Suspension(long untilNanos, int count) {}
 
     public HostTables(BpfMaps maps) {
@@ -83,8 +83,8 @@ public final class HostTables {
     }
 
     /**
-     * Whether XDP redirects to this NIC are suspended. The BPF program {@code weir_lost} clears LINK_REDIRECT when the
-     * NIC refuses a frame. This method notices the cleared flag and starts the suspension.
+     * Whether to avoid XDP redirects to this NIC, because it recently refused a frame. The data path signals a refusal
+     * by clearing LINK_REDIRECT.
      */
     private boolean isSuspended(int index) {
         long now = System.nanoTime();
@@ -103,8 +103,8 @@ public final class HostTables {
     }
 
     /**
-     * Writes this host's MAC addresses to the map {@code local_macs}, and to a small cache in the map {@code settings}.
-     * If two interfaces collide in the cache, an interface that runs Weir's XDP program has priority.
+     * Gives the data path this host's MAC addresses. If two interfaces hash to the same cache slot, the one that runs
+     * XDP wins.
      */
     private void writeLocalMacs(HostLinks host, Set<String> withXdp) {
         long[] slots = new long[NodeAbi.Settings.LOCAL_MACS.count()];

@@ -10,8 +10,8 @@ import io.weir.linux.bpf.BpfMap;
 import java.util.Map;
 
 /**
- * The BPF map that finds a full NAT flow by its translated source port. See {@code bpf/flow/port_index.h}. The map is
- * created on demand, and replaced only together with the flow table.
+ * The BPF map from NAT source ports to flows. Replace it only together with the flow table. See {@code
+ * bpf/flow/port_index.h}.
  */
 public final class PortIndex {
 

@@ -30,9 +30,7 @@ import java.util.stream.IntStream;
 /** Accesses the BPF maps for listeners ({@code services}, {@code ranges}) and source routes ({@code routes}). */
 final class ServiceTable {
 
-    /**
-     * The number of bits before the client prefix in a route's LPM key. They hold the proxy id and the address family.
-     */
+    /** A route's key starts with this many bits, which hold the proxy id and address family. */
     private static final int SCOPE_BITS = 32;
 
     /** The number of bits before the port in the LPM key of a port range. */

@@ -57,8 +57,7 @@ public final class SettingsTable implements AutoCloseable {
     /**
      * Writes the settings that the data path needs before its first packet.
      *
-     * @param buckets the flow table's actual bucket count. If it differs from the count in {@code sizes}, the
-     *     configured flow limit is meant for another table size, so the previous limit stays in effect
+     * @param buckets the actual number of buckets in the flow table
      */
     public void initialize(Jiffies jiffies, Sizes sizes, int buckets) {
         write(Settings.HZ, jiffies.hz());
@@ -105,7 +104,7 @@ public final class SettingsTable implements AutoCloseable {
         write(Settings.TRACE_UNTIL, jiffies);
     }
 
-    /** Sets whether the data path reports the extra flow events that replication to peers needs. */
+    /** Tells the data path whether this node replicates its flows to peers. */
     public void writeReplicates(boolean replicates) {
         write(Settings.REPLICATES, replicates ? 1 : 0);
     }
@@ -192,8 +191,10 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * @param special a bit mask that marks bond members and interfaces that strip VLAN tags; see the map {@code links}
-     * @param slots a small cache of this host's MAC addresses ({@code local_macs}), indexed by {@link Abi#localMacSlot}
+     * Writes the interface settings.
+     *
+     * @param special a bit mask of the interfaces that are in a bond or strip VLAN tags
+     * @param slots the cached MAC addresses of this host
      */
     void writeLinks(int special, long[] slots) {
         write(Settings.SPECIAL_INTERFACES, special);

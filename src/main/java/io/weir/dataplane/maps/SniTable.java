@@ -43,10 +43,7 @@ final class SniTable {
         return found;
     }
 
-    /**
-     * Schedules a cleanup of the SNI counters, because a listener was removed. The cleanup runs at the next change to
-     * an SNI route. Deferring it avoids one cleanup per listener when a reload removes many listeners.
-     */
+    /** Call this when a listener is removed. Stale counters are deleted later, in one batch. */
     void scheduleCleanup() {
         mayHaveOrphans = true;
     }

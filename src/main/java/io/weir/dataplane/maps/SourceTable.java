@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
  */
 public final class SourceTable {
 
-    /** How long an address's number stays reserved for a caller that has yet to store it in a BPF map. */
+    /** How long a new entry is kept even if nothing refers to it yet. */
     private static final long GRACE_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final BpfMap sources;
@@ -55,8 +55,8 @@ public final class SourceTable {
     }
 
     /**
-     * Returns a function that looks up a source address by its number. The function caches its results and is not
-     * thread-safe. Use it for only one scan of the flow table, because a number may later be given to another address.
+     * Returns a cached lookup from number to source address. Not thread-safe. Discard it after one scan, because
+     * numbers are reused.
      */
     public static IntFunction<IpAddress> reader(BpfMaps maps) {
         Map<Integer, IpAddress> cache = new HashMap<>();

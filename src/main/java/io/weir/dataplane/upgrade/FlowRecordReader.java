@@ -27,11 +27,7 @@ import java.util.stream.Collectors;
 /** Reads a flow table that has one record per flow, which is the format since Weir's second release. */
 final class FlowRecordReader implements OldFlowReader {
 
-    /**
-     * Matches the flow record layout of Weir's second release, written as "name:size" pairs. An upgrade can read such
-     * records with the current field offsets. The pattern allows two names for the last byte, which was zero padding
-     * until SNI routing was added.
-     */
+    /** Recognizes an old record layout that this version can still read. Each field is written as "name:size". */
     private static final Pattern SECOND_RELEASE = Pattern.compile(
             "client:4 client_port:2 state:1 flags:1 vip:4 vip_port:2 protocol:1 family:1 address:4 port:2 target:2 seen:4"
                     + " created:4 acknowledgment:4 proxy:3 owner:1 hop:20 asked:2 answered:1 (scales|pad):1");
@@ -61,10 +57,7 @@ final class FlowRecordReader implements OldFlowReader {
         return isCurrentLayout(record) || SECOND_RELEASE.matcher(fields).matches();
     }
 
-    /**
-     * Whether an older version's flow records can be read with the current struct layout. The layouts must be equal,
-     * except that the field {@code probes} may be missing, as in Weir's third release. An upgrade never reads it.
-     */
+    /** Whether the layout matches the current one, ignoring the field {@code probes}. */
     private static boolean isCurrentLayout(Layout record) {
         List<Field> thirdRelease = new ArrayList<>(FlowAbi.Flow.LAYOUT.fields());
         thirdRelease.removeIf(field -> field.name().equals("probes"));

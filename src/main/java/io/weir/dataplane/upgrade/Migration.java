@@ -41,16 +41,7 @@ import java.util.function.Predicate;
  */
 final class Migration {
 
-    /**
-     * The maps that an upgrade does not copy directly. Their contents are handled as follows:
-     *
-     * <ul>
-     *   <li>Flows and replicas: the new BPF programs insert them, with their counters and source ports.
-     *   <li>Caches and scratch maps: the kernel or this process refills them.
-     *   <li>Rate limits: they restart with full token buckets.
-     *   <li>Packet counts by reason code: they are dropped, because the codes may differ between versions.
-     * </ul>
-     */
+    /** The maps that an upgrade rebuilds or leaves empty, instead of copying them. */
     private static final Set<String> NOT_COPIED = Set.of(
             MapShape.FLOWS,
             MapShape.TOTALS,
@@ -158,10 +149,7 @@ final class Migration {
         adopt(flow -> flow.state() != FlowState.REPLACED || (flow.flags() & FlowAbi.FLOW_DELETED) != 0);
     }
 
-    /**
-     * Copies the replicas of the peers' flows, in case a peer dies during the upgrade and cannot resend them. Call
-     * {@link #copyFlows} first, so that replicas cannot crowd this node's own flows out of a small table.
-     */
+    /** Copies the flows replicated from peers. Call {@link #copyFlows} first, so that local flows get space first. */
     void copyReplicas() {
         LongSupplier clock = clock();
         FlowCommands.Batch<Map.Entry<OldFlow, Integer>> batch = commands.batch(
@@ -179,15 +167,14 @@ final class Migration {
                 });
         flows.forEachReplica((flow, owner) -> batch.add(Map.entry(flow, owner)));
         batch.run();
-        // Packets may have turned replicas into local flows since copyFlows(). Neither scan has copied those flows.
+        // Pick up any flows that this node took over from a peer during the copy.
         copyFlows();
     }
 
     /**
-     * Marks this node as the owner of the flows that it has forwarded since the upgrade began copying them. If it took
-     * such a flow over from a peer in that time, the copy in the new table may still name the peer as owner.
+     * Takes ownership of the flows that this node forwarded during the upgrade.
      *
-     * @param since a time just before the copying began, in jiffies
+     * @param since the start of the upgrade, in jiffies
      */
     void claimMovedFlows(long since) {
         FlowCommands.Batch<OldFlow> batch = commands.batch(
@@ -204,16 +191,15 @@ final class Migration {
         batch.run();
     }
 
-    /** Copies the counters to the new maps, overwriting their values. So call this before BPF programs count there. */
+    /** Copies the counters. Call this before the new maps see traffic. */
     void copyCounts() {
         counterCopies.forEach(MapCopy::copyCounts);
     }
 
     /**
-     * The second pass. Copies the flows that were opened, closed, half-closed or replaced by a new SYN since the first
-     * pass. Call this after the new programs have replaced the old ones, so that packets no longer change the old maps.
+     * Catches up on connections that opened or closed during the upgrade. The old programs must have stopped running.
      *
-     * @param since a time just before the first pass began, in jiffies
+     * @param since the start of the upgrade, in jiffies
      */
     void copyChangedFlows(long since) {
         adopt(flow -> isAtOrAfter(flow.created(), since)
@@ -253,14 +239,10 @@ final class Migration {
     }
 
     /**
-     * An upgrade copies flows to a new table while traffic continues, so a flow can end after it was copied. This
-     * method closes each copy whose original is gone. Call {@link #copyChangedFlows} on all migrations first.
+     * Closes the flows that expired in the old table after they were copied. Call {@link #copyChangedFlows} on all
+     * migrations first.
      *
-     * <p>If the new table was already in use before the copying, some of its flows never had an original. To avoid
-     * closing those by mistake, the method then does nothing.
-     *
-     * @param migrations one migration for each old set of maps. An interrupted upgrade can leave several sets
-     * @param switchTime the time when the new programs began to replace the old ones, in jiffies
+     * @param switchTime when the switch to the new programs began, in jiffies
      */
     void closeEnded(List<Migration> migrations, long switchTime) {
         if (!hasCopiedMaps || isExpiryPaused) {

@@ -11,17 +11,8 @@ import io.weir.dataplane.flows.FlowCommandCodec;
 import io.weir.model.Flow;
 
 /**
- * A flow read from an earlier Weir process's BPF maps. States and flags have the same values in all versions.
- *
- * @param protocol the IP protocol number
- * @param flags the bits of {@code enum flow_flag}
- * @param answered the ANSWERED_* bits of a half-open flow
- * @param proxy the proxy's number
- * @param targetIndex the target's index
- * @param acknowledgment the raw field {@code acknowledgment} of {@code struct flow}; its meaning depends on the state
- * @param scales the TCP window scales of an SNI-routed flow, otherwise 0
- * @param lastSeen the time of the last packet, in jiffies
- * @param created the time when the flow was established, in jiffies; for a half-open flow, when it began
+ * A flow from the old BPF maps. The fields mirror {@code struct flow}, and times are in jiffies. States and flags have
+ * the same values in all Weir versions.
  */
 public record OldFlow(
         Flow.Peer client,
@@ -40,10 +31,7 @@ public record OldFlow(
         Flow.Totals totals,
         Translation translation) {
 
-    /**
-     * A flow's state for full NAT, direct server return and the PROXY protocol. {@code source} is an index into the BPF
-     * map of NAT source addresses. An upgrade copies that map along with the flows, so the index stays valid.
-     */
+    /** How a flow's packets are rewritten. {@code source} is an index into the map of NAT source addresses. */
     public record Translation(int mode, int source, int sourcePort, long firstSequence, int tunnel) {
 
         public static final Translation NONE = new Translation(FlowAbi.MODE_NAT, FlowAbi.SOURCE_NONE, 0, 0, 0);

@@ -26,10 +26,7 @@ import java.util.function.ObjIntConsumer;
  */
 final class PairedEntryReader implements OldFlowReader {
 
-    /**
-     * Finding a flow's exact idle time takes a second lookup, for the target's last reply. That lookup is skipped for
-     * an established flow whose client has sent a packet within this many seconds.
-     */
+    /** Idle times below this limit may be approximate, which saves one map lookup per flow. */
     private static final long BUSY_SECONDS = 10;
 
     private final Map<String, BpfMap> maps;

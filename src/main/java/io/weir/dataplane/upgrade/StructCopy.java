@@ -46,10 +46,7 @@ record StructCopy(List<Range> ranges) {
         return new StructCopy(ranges);
     }
 
-    /**
-     * Whether an integer field can still be copied after its width has changed, or after it has become a byte array.
-     * The copy adds or drops bytes at the end, so the field must be little-endian to keep its value.
-     */
+    /** Whether a plain byte copy still works after a field changed size, for example from u16 to u32. */
     private static boolean isResized(Btf.Field old, Field field) {
         return old.struct().isEmpty()
                 && old.count() == 1

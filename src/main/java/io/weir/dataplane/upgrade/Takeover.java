@@ -61,10 +61,7 @@ import java.util.stream.Stream;
  */
 public final class Takeover implements AutoCloseable {
 
-    /**
-     * A {@link Migration} copies flows in two passes. The second pass copies those created since the first pass began.
-     * That cutoff is moved this many seconds earlier, because the BPF clock that timestamps flows can lag.
-     */
+    /** A safety margin for finding the flows created during an upgrade. The BPF clock can lag. */
     private static final int OVERLAP_SECONDS = 2;
 
     private static final long EVICTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -104,12 +101,12 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Replaces the attached BPF programs with the new ones, and copies the flows to new maps if necessary.
+     * Switches to the new BPF programs, copying the flows if necessary.
      *
-     * @param current the pinned maps whose layouts match this build; may be empty
-     * @param adopted the names of the pinned maps that are reused without copying
-     * @param others leftover maps from another version or an interrupted upgrade; they may hold flows
-     * @return the kernel's tick rate, which the new programs need for their timeouts
+     * @param current the existing maps in this version's format
+     * @param adopted the names of the maps to reuse
+     * @param others maps left by another version or an interrupted upgrade
+     * @return the kernel's tick rate
      */
     Jiffies run(MapSets.Opened current, Set<String> adopted, List<MapSets.Opened> others) {
 
@@ -173,7 +170,7 @@ public final class Takeover implements AutoCloseable {
         return jiffies;
     }
 
-    /** Throws if the flows exceed the new connection limit. Tries to evict timed-out flows first. */
+    /** Throws if the existing flows do not fit in the new table. */
     private void requireCapacity(MapSets.Opened source) {
         int limit = sizes.maxConnections();
         if (source.isCurrentAbi() && Migration.flowCount(source) > limit) {
@@ -188,10 +185,7 @@ public final class Takeover implements AutoCloseable {
         }
     }
 
-    /**
-     * Copies the old maps into the new maps. If there are several old sets of maps, the newest set is copied in full.
-     * The others only supply missing flows and newer flow states.
-     */
+    /** Fills the new maps. The newest source is copied in full, and then flows from older sources are merged in. */
     private void copy(List<MapSets.Opened> sources, boolean isNew, Jiffies jiffies) {
         List<MapSets.Opened> olderSets = new ArrayList<>(sources);
         if (isNew && !sources.isEmpty()) {
@@ -221,10 +215,7 @@ public final class Takeover implements AutoCloseable {
         return new Counters(objects).jiffies();
     }
 
-    /**
-     * Pauses flow expiry in the old and new maps for a limited time. Call this again before each long step. Skips old
-     * maps with a different ABI, because they may not support pausing.
-     */
+    /** Pauses flow expiry in the old and new maps. The pause times out, so renew it before each long step. */
     private void pauseExpiry(List<MapSets.Opened> sources, Jiffies jiffies) {
         long now = now();
         if (!sources.isEmpty()) {
@@ -248,8 +239,8 @@ public final class Takeover implements AutoCloseable {
                 return table.jiffies();
             }
         }
-        // Measuring HZ requires a running expiry timer. Until HZ is known, assume its highest value, so that no flow
-        // expires early.
+        // Start the expiry timer, which we need to measure HZ. Use generous timeouts meanwhile, so that no flow expires
+        // early.
         settings.writeTimeouts(Settings.Timeouts.DEFAULT, Jiffies.FASTEST);
         objects.startExpiry();
         Jiffies measured = Jiffies.calibrate(now(), System.nanoTime());
@@ -285,8 +276,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Frees deleted and timed-out flows, so that the live flows fit into a smaller table. The expiry timer lets such
-     * flows linger unless space is short. So this method fakes a shortage by briefly setting the high watermark to 0.
+     * Purges deleted and timed-out flows before the table shrinks. They are freed early only when the table is nearly
+     * full, so we briefly pretend that it is.
      */
     private static void evictSilentFlows(MapSets.Opened source, int limit) {
         Counters counters = new Counters(source::map);

@@ -18,12 +18,10 @@ import java.util.OptionalDouble;
 import java.util.Set;
 
 /**
- * Describes how a target's health, circuit breaker and drain currently reduce its configured weight.
+ * Why a target gets less traffic than configured. It may be excluded entirely, or get a reduced share while it
+ * recovers.
  *
- * @param halfOpenShare the weight factor while the circuit is half-open
- * @param recoveryPercent the weight in percent during slow start; otherwise 100
- * @param keepsUdpFlows whether the target keeps its existing UDP clients while it is drained
- * @param origin why the target counts as unhealthy without having failed this node's checks; otherwise NONE
+ * @param keepsUdpFlows whether existing UDP clients stay during a drain
  */
 public record Adjustment(
         List<Exclusion> exclusions,

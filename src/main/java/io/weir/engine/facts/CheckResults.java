@@ -15,19 +15,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The results of this node's own health checks, and the health reports of the cluster. A target's health is taken from
- * the first of these sources that is available:
- * <ol>
- * <li>A status that an operator has broadcast to all nodes. It applies until a check detects a change of health.
- * <li>A failure that a peer has reported. It applies until this node has checked the target again.
- * <li>This node's own check result.
- * <li>Any report from a peer. It applies only if this node does not check the target at all.
- * </ol>
+ * Health check results from this node and from the cluster.
  *
- * @param local this node's results. A new target is UNKNOWN until it has been checked; an UNKNOWN result with an error
- *     means that the check could not run
- * @param localFaults the targets whose check failed because this host has no route or link to them
- * @param reports the cluster's latest health report about each target
+ * @param local this node's results; UNKNOWN with an error means that the check could not run
+ * @param localFaults the targets that this host has no route or link to
+ * @param reports the cluster's latest report on each target
  */
 public record CheckResults(
         Map<ProxyTarget, HealthStatus> local, Set<ProxyTarget> localFaults, Map<ProxyTarget, Report> reports) {
@@ -99,10 +91,7 @@ public record CheckResults(
         return failures;
     }
 
-    /**
-     * Whether this node may let its peers check the target. The target must be healthy here, and no node may have
-     * reported a failed check.
-     */
+    /** Whether the target is healthy here and no node reports a failed check. */
     public boolean isUndisputed(ProxyTarget target) {
         Report report = reports.get(target);
         return hasStatus(target, Status.HEALTHY) && (report == null || report.fact.healthy() || report.fact.manual());

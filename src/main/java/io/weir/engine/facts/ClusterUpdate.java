@@ -13,12 +13,12 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * An update of the cluster-wide target state: health, circuit breakers, drains and overrides.
+ * An update to the target state that cluster nodes share.
  *
- * @param self this node's id, to recognize its own reports in the update
- * @param counts each peer's remaining connections to each drained target
+ * @param self this node's id
+ * @param counts the peers' connection counts for draining targets
  * @param drainPeers the peers that a drain must wait for; empty if unchanged
- * @param unshared the kinds of state that are no longer shared; the engine discards the peers' earlier reports of them
+ * @param unshared the kinds of state that are no longer shared
  * @param names returns a node's display name
  */
 public record ClusterUpdate(
@@ -67,7 +67,7 @@ public record ClusterUpdate(
         }
     }
 
-    /** Returns the targets whose drain this update starts or restarts. Repeats of a known drain are left out. */
+    /** Returns the targets that begin a new drain with this update. */
     public Set<ProxyTarget> newDrains(State state) {
         PeerFacts known = unshared.contains(Kind.DRAIN) ? PeerFacts.NONE : state.peers();
         Map<ProxyTarget, SharedFact.Drain> started = new HashMap<>(drains);

@@ -52,8 +52,8 @@ final class ConfigValidation {
     }
 
     /**
-     * Fills in the access lists that an API caller gave as file names. Opening those files would let the caller make
-     * the node read any file. So each list is copied from a running proxy that already uses the same file.
+     * An API caller may specify an access list by file name. For security we never open that file. We copy the list
+     * from a running proxy instead.
      */
     static Proxy withListFiles(Proxy proxy, State state) {
         Proxy result = proxy;
@@ -117,7 +117,7 @@ final class ConfigValidation {
         Map<String, String> unresolved = new LinkedHashMap<>();
         for (int i = 0; i < positions.length; i++) {
             Source source = routes.get(i).source();
-            // Refuse a new route if its source host name has not been looked up yet. An empty DNS result is accepted.
+            // Refuse new routes that are still waiting for a DNS answer.
             if (positions[i] < 0
                     && source instanceof Source.Host host
                     && !observed.names().containsKey(host.name())) {

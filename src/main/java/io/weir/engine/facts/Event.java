@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 /** An input to the engine: a command or an observation that can change what the data path should do. */
 public sealed interface Event {
 
-    /** A request for a change. It fails with a {@link RefusedException}, or succeeds once the change is installed. */
+    /** A request for a change, which the engine may refuse. */
     sealed interface Command extends Event {}
 
     /** Replaces the whole configuration. An operator's manual attach or detach of an interface stays in effect. */
@@ -139,18 +139,13 @@ public sealed interface Event {
      * events of the same type into one.
      */
     sealed interface Fact extends Event {
-        /**
-         * Merges this event with an older queued event of the same type. By default, the older event is discarded.
-         *
-         * <p>The merge must be associative. If the events a, b and c arrive in that order, the queue may compute either
-         * {@code c.after(b.after(a))} or {@code c.after(b).after(a)}.
-         */
+        /** Combines two queued events into one. By default, the newer event wins. Overrides must be associative. */
         default Fact mergeWith(Fact earlier) {
             return this;
         }
     }
 
-    /** State received from a peer or restored after a restart. The resulting changes are not sent to peers. */
+    /** State from a peer or from disk. It is not sent on to peers. */
     sealed interface ExternalFact extends Fact permits Restored, ClusterUpdate {}
 
     /**
@@ -225,12 +220,7 @@ public sealed interface Event {
     /** The targets that service discovery has found, keyed by their source, such as {@code file:web.json}. */
     record Discovered(Map<String, Listing> sources) implements Fact {}
 
-    /**
-     * Reports that this node has stored replicas of a peer's TCP connections. To take those connections over later,
-     * this node needs their targets in its BPF target map, so the engine adds them.
-     *
-     * @param targets the targets that are missing from the map
-     */
+    /** Asks the engine to add these targets to the BPF map, because connections replicated from a peer use them. */
     record ReplicasStored(Set<Endpoint> targets) implements Fact {
 
         public static final ReplicasStored NONE = new ReplicasStored(Set.of());

@@ -24,12 +24,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Implements {@code :failback false}, which keeps traffic on a backup even after the primary target recovers.
+ * Implements {@code :failback false}: traffic stays on the backup after the primary recovers.
  *
- * <p>When the primary fails, this class drains it until the operator cancels the drain or no backup is left. A drain is
- * used because drains survive restarts and are shared with all nodes, even those that run older Weir versions.
- *
- * <p>Limitation: if service discovery removes the primary and adds it back, the drain can be lost.
+ * <p>This is done by draining the failed primary, because drains are persistent and cluster-wide. The drain can be lost
+ * if service discovery removes the primary.
  */
 public final class Failovers {
     private final State state;
@@ -43,11 +41,8 @@ public final class Failovers {
     }
 
     /**
-     * Implements {@code :failback false}. A failed target that a backup has replaced is drained, so that it gets no
-     * traffic after it recovers. The drain ends when the group needs the target again.
-     *
-     * @param planned the proxies, with the weights computed for this state
-     * @return the same State instance if nothing changes
+     * With {@code :failback false}, traffic must stay on the backup after the primary recovers. This method ensures
+     * that by draining the primary. Returns the same instance if nothing changes.
      */
     public static State apply(State state, Stream<ProxyStatus> planned, long now) {
         if (state.adjustments().isEmpty()) {
@@ -70,8 +65,7 @@ public final class Failovers {
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
         status.groups().forEach(targets -> classify(proxy.name(), groups.next(), targets, needed, replaced));
-        // Drain failed targets that a backup has replaced, and undrain targets that are needed again. A target can be
-        // replaced in one group but needed in another. It then stays drained, because drains are not per group.
+        // If a target is in both sets, "replaced" wins.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::endDrain);
         replaced.stream().filter(this::isConfirmedDown).forEach(this::startDrain);
     }
@@ -102,10 +96,7 @@ public final class Failovers {
         return state.adjustment(key).exclusions().stream().allMatch(Exclusion.FAILED_OVER::equals);
     }
 
-    /**
-     * Whether the target has failed, and must be drained on all nodes. If the nodes share health results, one node's
-     * failed check is not enough: a peer must confirm the failure.
-     */
+    /** Whether the target is down. If nodes share health results, a peer must confirm a failed check. */
     private boolean isConfirmedDown(ProxyTarget target) {
         boolean decidesAlone = state.drainPeers().isEmpty()
                 || !state.settings().control().cluster().sync().health()

@@ -33,8 +33,8 @@ final class HealthFold {
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.hasStatus(target, Status.UNKNOWN);
             Event.HealthChanged.Result result = change.orElse(null);
-            // A null result means that checks of the target have stopped, so forget its status. But keep the status
-            // UNKNOWN: the target may have been added again since then, and must still wait for its first check.
+            // Null means that checks have stopped, so forget the last result. Keep UNKNOWN, because a re-added target
+            // must still wait for its first check.
             if (result == null && !isUnchecked) {
                 local.remove(target);
                 localFaults.remove(target);
@@ -146,16 +146,13 @@ final class HealthFold {
             } else if (after != null && isDown(before, state.checks().origin(target))) {
                 slowStarts.put(target, now);
             } else if (state.checks().hasStatus(target, Status.UNKNOWN)) {
-                slowStarts.replace(target, now); // count a new target's slow start from its first check result
+                slowStarts.replace(target, now); // slow start begins at the first check result
             }
         }
         return state.with(results).with(state.conditions().withHealth(health).withBackSince(slowStarts));
     }
 
-    /**
-     * Whether the target is confirmed unhealthy, and so needs a slow start when it recovers. A peer's unverified report
-     * does not count, or a false report would put a healthy target into slow start.
-     */
+    /** Whether the target is confirmed unhealthy. A peer's unverified report does not count. */
     private static boolean isDown(@Nullable HealthStatus health, UnhealthyOrigin origin) {
         return origin == UnhealthyOrigin.NONE && health != null && health.status() == Status.UNHEALTHY;
     }

@@ -9,10 +9,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The circuit and drain state last received from the peers. It is kept so that a repeated update is not applied twice.
- *
- * @param drainPeers the peers that a drain must wait for
- * @param drains the latest state of each drain, with the peers' remaining connections
+ * What peers last reported about circuit breakers and draining targets. It is kept so that no update is applied twice.
  */
 record PeerFacts(
         Set<NodeId> drainPeers, Map<ProxyTarget, SharedFact.Circuit> circuits, Map<ProxyTarget, SharedDrain> drains) {

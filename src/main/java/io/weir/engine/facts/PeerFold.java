@@ -11,10 +11,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/**
- * Applies the cluster's shared target state (health, overrides, circuits, drains) to the engine's state. An update may
- * include changes that this node made itself. Applying the same update twice changes nothing.
- */
+/** Merges target states from the cluster into this node's state. Duplicate updates are harmless. */
 final class PeerFold {
 
     private PeerFold() {}

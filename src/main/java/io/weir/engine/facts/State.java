@@ -73,7 +73,7 @@ public record State(
                 Optional.empty(), restored.overrides(), observed, conditions, Map.of(), peers, checks, Map.of());
     }
 
-    /** Returns the target state to send to peers. Omits check failures with a local cause, such as a missing route. */
+    /** Returns what peers should know about the targets. Local faults, such as a missing route, are left out. */
     public Conditions shareableConditions() {
         Map<ProxyTarget, HealthStatus> health = new HashMap<>(conditions.health());
         health.keySet().removeAll(checks.localFaults());
@@ -233,7 +233,7 @@ public record State(
         return new State(desired, overrides, observed, upToDate, next, peers, checks, steering);
     }
 
-    /** Returns the targets that are not configured. A host name's current and former addresses count as configured. */
+    /** Returns those targets that are missing from the configuration. */
     public Set<ProxyTarget> unconfigured(Set<ProxyTarget> targets) {
         return desired.map(config -> ConfiguredTargets.missing(targets, config, observed))
                 .orElse(Set.of());

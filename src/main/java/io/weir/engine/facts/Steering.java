@@ -5,10 +5,9 @@ import io.weir.model.Endpoint;
 import java.util.Map;
 
 /**
- * Temporary weights for a proxy's new connections during {@code weir rebalance}. They are neither stored nor sent to
- * peers. They stop applying to a target group if a failure or a drain changes the group's normal weights.
+ * Temporary weights used by {@code weir rebalance}, on this node only.
  *
- * @param byWeights maps a group's normal weights to its temporary weights, for example {a=50, b=50} to {a=20, b=80}
+ * @param byWeights maps normal weights to temporary ones, such as {a=50, b=50} to {a=20, b=80}
  */
 public record Steering(Map<Map<Endpoint, Integer>, Map<Endpoint, Integer>> byWeights) {
 

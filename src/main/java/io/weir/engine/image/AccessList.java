@@ -12,10 +12,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * The {@code :allow} and {@code :deny} lists of a proxy. {@code equals} compares only {@code id}. The engine can
- * therefore check whether the kernel's lists are current without reading all their entries.
- *
- * @param id a checksum of both lists, or 0 if there are none
+ * The client networks that a proxy allows and denies. Two instances are equal if their checksums ({@code id}) match.
  */
 public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes> denied) {
     public static final AccessList NONE = ofId(0);

@@ -14,7 +14,7 @@ import java.util.Set;
  */
 public interface ActiveFlows {
 
-    /** Counts the flows to a target, including closing and half-open flows and flows replicated from peers. */
+    /** Counts all flows to a target: half-open, open, closing and replicated. */
     long flowsOn(int target);
 
     /** Counts the open and half-open flows from one proxy to a target. A drain waits for these flows. */

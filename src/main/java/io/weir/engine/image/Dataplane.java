@@ -24,11 +24,10 @@ public interface Dataplane extends AutoCloseable {
     void removeUnused();
 
     /**
-     * Loads the BPF programs for SNI routing, if necessary. SNI routes can be written to the maps before that, but
-     * their listeners accept no connections until the programs are loaded.
+     * Loads the BPF programs for SNI routing, unless they are already loaded.
      *
-     * @return an error message with advice if the kernel rejects the programs; empty on success
-     * @throws DataplaneException if loading fails for another reason
+     * @return an error message if the kernel rejects them
+     * @throws DataplaneException on any other failure
      */
     Optional<String> loadSniPrograms();
 

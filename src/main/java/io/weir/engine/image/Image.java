@@ -16,15 +16,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The actual or desired contents of the data path's BPF maps, and its attachments to interfaces.
+ * The contents of the BPF maps, either actual or desired.
  *
- * @param targets the targets' endpoints, by their index in the target map
- * @param slots the contents of each Maglev table. The key is the table's position in the array of all tables
- * @param groups the position of the Maglev table for each target group and address family
+ * @param targets the targets, by index
+ * @param slots the Maglev tables, by position
+ * @param groups the position of each group's Maglev table
  * @param services the listeners
- * @param routes the source routes and SNI routes
- * @param ports each port's PORT_* bits (see bpf/abi/service.h)
- * @param hooks how the data path is attached, by interface name
+ * @param ports each port's PORT_* flags (bpf/abi/service.h)
+ * @param hooks how Weir is attached to each interface
  */
 public record Image(
         Map<Integer, Endpoint> targets,
@@ -91,7 +90,7 @@ public record Image(
             return targets.clone();
         }
 
-        /** The draining targets, which have no slot but keep their existing UDP flows. */
+        /** The targets that get no new flows, but still serve their UDP flows. */
         public List<Integer> draining() {
             return draining;
         }
@@ -112,12 +111,10 @@ public record Image(
     public record GroupKey(int group, IpAddress.Family family) {}
 
     /**
-     * The map key of a listener. A port range is split into aligned blocks, like CIDR prefixes, with one key each.
+     * The map key of a listener.
      *
-     * @param address the VIP, or empty for any address on the interface
-     * @param interfaceIndex the interface's index, or 0 if {@code address} is present
-     * @param port the port, or the first port of a block
-     * @param portBits the prefix length of a block of ports, or 0 for a single port
+     * @param address the VIP, or empty to match by interface
+     * @param portBits for a port range, how many leading bits of {@code port} must match; otherwise 0
      */
     public record ServiceKey(
             Optional<IpAddress> address, int interfaceIndex, int port, int portBits, Protocol protocol) {
@@ -189,14 +186,10 @@ public record Image(
     /**
      * The global settings of the data path.
      *
-     * @param ranges one bit per block of 1,024 ports; set if a listener's port range overlaps the block
-     * @param hashKey the secret hash key for target selection
-     * @param onlyDsr whether all proxies use direct server return. If so, the flow table reserves no room for NAT
-     *     connections
-     * @param guarded the interfaces that drop packets addressed directly to a target
-     * @param maxConnections maps a target's index to its connection limit
-     * @param retiring the interfaces that will be detached when their connections end. Maps each interface index to the
-     *     ids of the existing proxies that used to listen on it
+     * @param ranges a bitmap of the listeners' port ranges, 1,024 ports per bit
+     * @param guarded the interfaces that block direct access to targets
+     * @param maxConnections the limits by target index
+     * @param retiring the interfaces waiting to be detached, with their former proxies
      */
     public record Parameters(
             Settings.Timeouts timeouts,

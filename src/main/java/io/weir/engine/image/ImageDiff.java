@@ -15,12 +15,10 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 
 /**
- * Computes the writes that bring the BPF maps to the desired state. The writes are ordered so that no entry ever refers
- * to a missing entry. Additions come first: settings, targets, Maglev tables, groups, ports, routes, listeners and
- * attachments. Removals follow: attachments, listeners, routes, ports, groups and targets.
+ * Lists the writes needed to update the BPF maps.
  *
- * <p>If listeners or routes overlap, the most specific is added first and removed last. Otherwise a /8 route, for
- * example, would briefly get the clients of a /24 route.
+ * <p>Packets keep flowing during the update, so order matters. For example, a target is added before the group that
+ * uses it. Likewise, a /24 route is added before an overlapping /8, which would otherwise get its clients.
  */
 public final class ImageDiff {
 
@@ -78,8 +76,7 @@ public final class ImageDiff {
         emit(changed(installed.targets(), image.targets()), Comparator.naturalOrder(), Write.PutTarget::new);
         emit(changed(installed.slots(), image.slots()), SLICE_ORDER, Write.PutSlots::new);
         emit(changed(installed.groups(), image.groups()), GROUP_ORDER, Write.PutGroup::new);
-        // Remove a group's obsolete Maglev tables before a new listener or route uses the group. Otherwise new
-        // connections could reach the old targets.
+        // Clear stale tables before their group is used, or connections could reach old targets.
         clearGroups(key -> newlyReferencedGroups.contains(key.group()));
         // Only add port flags here (see PortBits). Obsolete flags are cleared later, in removals().
         new TreeMap<>(SharedMap.mayDiffer(image.ports(), installed.ports())).forEach((port, bits) -> {

@@ -21,13 +21,13 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A proxy's options, as stored in the data path's {@code struct service}. This record has only fields that the data
- * path stores, so that the engine can compare it with the value that it reads back from the kernel.
+ * A proxy's options, mirroring {@code struct service}. Add no other fields: this record must equal the value read back
+ * from the kernel.
  *
- * @param helloTimeout how long to wait for a client's TLS hello; zero if the listener does not read one
- * @param sources the configured source NAT addresses, sorted
- * @param vips with {@link Flag#CROSS_FAMILY}, the first VIP of each address family, sorted; otherwise empty
- * @param guePort the UDP port for Generic UDP Encapsulation (GUE), or 0 without GUE
+ * @param helloTimeout how long to wait for a TLS ClientHello; zero if unused
+ * @param sources the source NAT addresses, sorted
+ * @param vips one VIP per address family, sorted; only for NAT between IPv4 and IPv6
+ * @param guePort the UDP port of the GUE tunnel, or 0
  */
 public record ServiceOptions(
         Set<Flag> flags,

@@ -1,5 +1,2 @@
-/**
- * Defines the image: an immutable description of the data path's BPF maps and attachments. Also defines the writes that
- * update an image, and the engine's interfaces for writing maps and reading counters. Depends only on the model.
- */
+/** Describes the contents of the BPF maps as an immutable value, called the image. */
 package io.weir.engine.image;

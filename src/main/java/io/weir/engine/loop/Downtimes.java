@@ -53,8 +53,7 @@ final class Downtimes {
         }
         boolean mayHaveRemovals =
                 before.desired().orElse(null) != after.desired().orElse(null) || before.observed() != after.observed();
-        // Forget the downtimes of removed targets. The search for them is slow, so skip it if every tracked target
-        // still has a health result: removing a target also removes its result.
+        // Drop the downtimes of removed targets. The condition is only there to avoid a slow search.
         if (mayHaveRemovals && !conditions.health().keySet().containsAll(periods.keySet())) {
             after.unconfigured(periods.keySet()).forEach(periods::remove);
         }

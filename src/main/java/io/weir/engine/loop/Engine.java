@@ -57,11 +57,10 @@ public final class Engine implements AutoCloseable {
     }
 
     /**
-     * Queues a command without blocking. The future returns a snapshot once the change is installed.
+     * Queues a command. The future completes when the change is installed.
      *
-     * <p>If the command is invalid in the current state, or the queue is full, the future fails with {@link
-     * RefusedException} and nothing changes. If the kernel refuses a write, the future fails with {@link
-     * DataplaneException}, and the engine retries the write.
+     * <p>A {@link RefusedException} means that nothing changed. After a {@link DataplaneException}, the engine keeps
+     * retrying.
      */
     public CompletableFuture<Snapshot> submit(Command command) {
         return mailbox.put(command);

@@ -24,14 +24,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/**
- * Writes the desired map contents and attachments to the kernel, and remembers what is installed. If attaching to an
- * interface fails, for example because another program is attached, the other writes continue. Any other failure ends
- * the attempt, and the maps are read back before the next attempt.
- */
+/** Writes the desired state to the kernel, and remembers what is installed. */
 final class Installer {
 
-    /** A failed attempt to attach or detach a BPF program. {@code backoff} delays only retries of the same write. */
+    /** Remembers a failure to attach or detach a BPF program, so that retries can back off. */
     private record HookFailure(Write write, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;
@@ -50,8 +46,8 @@ final class Installer {
     }
 
     /**
-     * Refuses a configuration change that enables SNI routing if the kernel cannot load the SNI programs. The initial
-     * configuration is not checked, so that one unusable proxy does not keep all the others from starting.
+     * Checks that the kernel supports SNI routing before a change enables it. Skipped at startup, so that the other
+     * proxies can still start.
      */
     void requireSniSupport(State before, State after) {
         Set<String> newSniProxies = sniProxies(after);
@@ -77,8 +73,9 @@ final class Installer {
     }
 
     /**
-     * @return the new attach and detach errors, keyed by interface name. Repeated failures are omitted
-     * @throws DataplaneException if any other write fails
+     * Installs the image, continuing if an interface fails to attach or detach.
+     *
+     * @return the error for each newly failed interface
      */
     Map<String, String> install(Image image, long now) {
         Image before = installed();
@@ -91,7 +88,7 @@ final class Installer {
                     hooks.put(name, hook);
                 }
             } else if (write instanceof Write.Detach(String name)) {
-                // Skip the detach after a new failure: a rollback to the old configuration would need this interface.
+                // After a failure, stay attached in case we have to roll back.
                 if (newFailures.isEmpty() && tryHook(write, name, now, newFailures)) {
                     hooks.remove(name);
                 }
@@ -104,10 +101,7 @@ final class Installer {
         return newFailures;
     }
 
-    /**
-     * Returns the writes that turn {@code before} into {@code image}. An interface whose last attach or detach failed
-     * always gets a write, because its state in the kernel is unknown.
-     */
+    /** Returns the writes that turn {@code before} into {@code image}, plus retries for failed interfaces. */
     private List<Write> writes(Image before, Image image) {
         List<Write> writes = new ArrayList<>(ImageDiff.diff(before, image));
         for (String name : hookFailures.keySet()) {

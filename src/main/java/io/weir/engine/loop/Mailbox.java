@@ -55,10 +55,7 @@ final class Mailbox {
         return result;
     }
 
-    /**
-     * Queues an event. Events of the same type are merged in pairs, as in a merge sort: 1+1, 2+2, 4+4 and so on. A
-     * merge copies its inputs, so merging every event into one growing batch would take quadratic time.
-     */
+    /** Queues an event. Only batches of equal size are merged, to avoid quadratic copying. */
     synchronized void put(Fact fact) {
         Deque<Merged> queued = facts.computeIfAbsent(fact.getClass(), _ -> new ArrayDeque<>());
         Merged latest = new Merged(fact, 1);
@@ -103,7 +100,7 @@ final class Mailbox {
         return taken;
     }
 
-    /** Waits for an event, but may return early. Queued commands are ignored if {@code takesCommands} is false. */
+    /** Waits until there is work to do. May return early. */
     synchronized void await(long timeoutMs, boolean takesCommands) throws InterruptedException {
         if (!closed && facts.isEmpty() && (!takesCommands || commands.isEmpty())) {
             TimeUnit.MILLISECONDS.timedWait(this, timeoutMs);

@@ -88,8 +88,8 @@ final class PeerUpdates {
         boolean wasHeld = old instanceof Circuit.Open open && open.held();
         if (after.circuit(target) instanceof Circuit.Open open) {
             boolean isNew = !(old instanceof Circuit.Open oldOpen) || oldOpen.since() != open.since();
-            // Two causes of an open circuit are not reported to the peers. A local fault, such as a missing route, does
-            // not affect them. A failed health check is sent to them separately, so that they can verify it.
+            // Don't make peers open their circuits because of a fault on this host. The same goes for a failed health
+            // check, which each peer verifies itself.
             boolean isLocal = after.checks().localFaults().contains(target) || failedChecks.contains(target);
             if (open.held() ? isNew || !wasHeld : isNew && !isLocal) {
                 decisions.add(new Decision.Opened(target, open.held(), open.why()));

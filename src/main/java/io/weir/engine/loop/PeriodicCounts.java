@@ -94,7 +94,7 @@ final class PeriodicCounts {
         if (event instanceof ClusterUpdate update) {
             try {
                 return connections(update.newDrains(state), ids);
-            } catch (DataplaneException e) { // apply the peer's drain even if counting connections fails
+            } catch (DataplaneException e) { // the drain can start without the counts
                 errors.accept(String.valueOf(e.getMessage()));
             }
         }
@@ -102,8 +102,8 @@ final class PeriodicCounts {
     }
 
     /**
-     * Counts the connections that each target's drain must wait for. A listener change can give a proxy a new id, while
-     * its open connections keep the old one. So the count includes connections whose proxy id no longer exists.
+     * Counts each target's open connections. Those with an unknown proxy id count too, because changing a listener can
+     * give its proxy a new id.
      */
     private Map<ProxyTarget, Long> connections(Collection<ProxyTarget> targets, Ids ids) {
         if (targets.isEmpty()) {

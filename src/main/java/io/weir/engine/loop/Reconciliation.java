@@ -45,10 +45,10 @@ final class Reconciliation {
     private State state = State.INITIAL;
     private Optional<ImagePlan> plan = Optional.empty();
     private Backoff backoff = Backoff.NONE;
-    /** Stays true until the data path's cached next hops have been invalidated. */
+    /** Whether the cached next hops still need to be invalidated. */
     private boolean networkChanged;
 
-    /** The targets of replicated flows. The next update of the BPF maps must give each of these targets an index. */
+    /** Targets to add to the BPF maps because replicated flows use them. */
     private Event.ReplicasStored replicas = Event.ReplicasStored.NONE;
 
     private long countsAt = Long.MAX_VALUE;
@@ -114,10 +114,7 @@ final class Reconciliation {
         }
     }
 
-    /**
-     * Applies events to the state. Changes from external events, such as a peer's update, must not be sent to peers. So
-     * this method applies those events first, then resets {@code peerUpdates}, and then applies the local events.
-     */
+    /** Applies events to the state. Only changes caused by local events are sent to the peers. */
     private void applyAll(List<Fact> facts, long now) {
         peerUpdates.reset(state.conditions());
         for (Fact fact : facts) {
@@ -204,7 +201,7 @@ final class Reconciliation {
             List<PendingCommand> accepted = accept(commands, installed, now);
             Map<String, String> hookErrors = install(now);
             Optional<DataplaneException> failure = commandFailure(hookErrors);
-            if (accepted.isEmpty() || failure.isEmpty()) { // log the errors if no caller will receive them
+            if (accepted.isEmpty() || failure.isEmpty()) {
                 hookErrors.values().forEach(message -> LOG.warn("{}", message));
             }
             if (failure.isPresent() && mustRollBack) {
@@ -236,7 +233,7 @@ final class Reconciliation {
         return new Installed(installer.installed(), idle, replicas.targets(), oldest, retirementChecks.isDue(now));
     }
 
-    /** Returns the new attach and detach errors, by interface name. */
+    /** Applies the plan. Returns new errors per interface. */
     private Map<String, String> install(long now) {
         Map<String, String> hookErrors =
                 plan.isPresent() ? installer.install(plan.get().image(), now) : Map.of();
@@ -307,10 +304,7 @@ final class Reconciliation {
         state = next;
     }
 
-    /**
-     * Combines the attach and detach errors into one exception for the pending commands. Ignores interfaces that Weir
-     * added by itself to receive the targets' replies. They are optional, as the egress hook also translates replies.
-     */
+    /** Combines the interface errors into one exception, ignoring optional interfaces. */
     private Optional<DataplaneException> commandFailure(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()
                 .filter(error -> !plan.orElseThrow().hooks().isOnlyForReplies(state, error.getKey()))

@@ -101,10 +101,7 @@ final class SnapshotPublisher {
         publishNotices(before, latest, state);
     }
 
-    /**
-     * Whether service discovery has removed the target. When a failed target is removed, the peers stop reporting its
-     * failure, which looks like a recovery. The caller uses this check to avoid publishing that false recovery.
-     */
+    /** Whether service discovery has removed the target. Used to avoid reporting a removal as a recovery. */
     private static boolean isRemoved(ProxyTarget target, Snapshot snapshot, State state) {
         return state.observed().sources().values().stream()
                         .anyMatch(listing -> listing.former().contains(target.endpoint()))

@@ -1,7 +1,2 @@
-/**
- * The engine's main loop. One thread takes commands and observations from a queue and applies them to the state. It
- * then computes the desired map contents, writes the differences, answers the commands and publishes a snapshot. The
- * loop accesses the kernel only through the interfaces in the {@code image} package, and peers only through {@link
- * io.weir.engine.loop.Outbox}.
- */
+/** Keeps the BPF maps in sync with the desired state. All changes go through one queue and run on one thread. */
 package io.weir.engine.loop;

@@ -41,9 +41,9 @@ final class GroupNumbers {
     private final Map<Integer, Set<@Nullable GroupKind>> successors = new TreeMap<>();
 
     /**
-     * @param inMaps the group numbers that are still in the BPF maps; they cannot be reused yet
-     * @param isRecovered true if {@code before} was read from the maps after a restart. The caller must then {@link
-     *     #claim} every group that it wants to keep
+     * Starts from the previous numbering. After a restart, the caller must {@link #claim} each group again to keep it.
+     *
+     * @param inMaps numbers that must not be reused yet
      */
     GroupNumbers(Ids.Groups before, Set<Integer> inMaps, boolean isRecovered, TableNumbers tables, long now) {
         this.inMaps = inMaps;
@@ -64,7 +64,7 @@ final class GroupNumbers {
         }
     }
 
-    /** Drops one reference to a group. Make all {@link #claim} calls first, so that no group in use is freed. */
+    /** Drops one reference to a group. Call this only after all {@link #claim} calls. */
     void release(GroupKind kind) {
         if (pool.addUses(of(kind), -1) == 0) {
             tables.addUses(kind, -1);
@@ -103,7 +103,10 @@ final class GroupNumbers {
         return slices;
     }
 
-    /** Frees unused ids and assigns new ones, after all claims and releases. Returns the freed groups' map keys. */
+    /**
+     * Numbers the new groups and frees the unused ones. Returns the keys to delete. Call this after all claims and
+     * releases.
+     */
     Set<GroupKey> assignIds() {
         Set<GroupKey> freedKeys = slices(unused).keySet();
         for (GroupKind kind : unused) {

@@ -7,11 +7,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The computed weights and tables of one target group. They are cached until the group, its listener or a target's
- * state changes. Instances are compared by identity.
+ * The cached weights and tables of one target group. Compare instances with {@code ==}.
  *
- * @param persistent whether the target is chosen by the client's address alone
- * @param isUsed whether a listener or route uses the group. An unused group has no Maglev tables
+ * @param persistent whether the client's address alone selects the target
+ * @param isUsed whether any listener or route uses the group
  */
 record GroupPart(Group group, boolean persistent, boolean isUsed, GroupKind kind, List<TargetStatus> status) {
 

@@ -30,10 +30,9 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * The effective weights of a group's targets, and the Maglev tables that they need.
+ * The effective weights and Maglev tables of one target group.
  *
- * @param targets the targets in configuration order, with one entry for each address of a host name
- * @param backups the discovered targets whose SRV priority makes them backups
+ * @param backups the targets that DNS SRV records mark as backups
  */
 record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableSpec v4, TableSpec v6) {
 
@@ -166,8 +165,8 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableSpec v
     }
 
     /**
-     * Returns the address family of the targets that serve clients of the given family. Target health is ignored, so
-     * that a client's packets are either always or never translated between IPv4 and IPv6.
+     * Chooses between IPv4 and IPv6 targets, preferring the clients' own family. Health is ignored, so that the choice
+     * stays stable.
      */
     private static Family servingFamily(List<PlannedTarget> targets, Family clients, WeightInputs inputs) {
         if (!inputs.crossesFamilies()) {
@@ -181,10 +180,8 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableSpec v
     }
 
     /**
-     * Whether a target that takes no new clients still serves its existing UDP flows and sticky clients.
-     *
-     * <p>A sticky client (one in the persistence table) may open new connections even to a fully drained target. FTP
-     * needs this, because each data connection must reach the server that has the control connection.
+     * Whether existing clients may stay on a target that is out of rotation. For example, a sticky FTP client must
+     * still be able to open data connections to a drained server.
      */
     private static boolean keepsClients(Address address, WeightInputs inputs) {
         List<Exclusion> exclusions = address.member().candidate().exclusions();
@@ -194,7 +191,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableSpec v
                         && List.of(Exclusion.DRAINED, Exclusion.NO_WEIGHT).containsAll(exclusions);
     }
 
-    /** Computes the weights separately for IPv4 and IPv6 clients. An unresolved target is included in both. */
+    /** Computes the effective weights, separately for IPv4 and IPv6 clients. */
     private static Effective[] effective(
             List<Address> addresses, Function<Endpoint, Family> clientFamily, WeightInputs inputs) {
         Effective[] effective = new Effective[addresses.size()];

@@ -18,10 +18,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Decides which interfaces Weir attaches to, and why.
+ * Decides which interfaces Weir attaches to.
  *
- * @param replies the interfaces on which the targets' replies arrive. A target on 127.0.0.1 or ::1 does not always need
- *     a hook on "lo", so it adds the placeholder {@link #LOOPBACK_ADDRESS} instead
+ * @param replies the interfaces on which the targets' replies arrive
  */
 public record Hooks(Set<String> replies) {
 
@@ -78,13 +77,10 @@ public record Hooks(Set<String> replies) {
     }
 
     /**
-     * Returns the interfaces on which Weir must receive the targets' replies.
+     * Returns the interfaces on which the targets' replies arrive.
      *
-     * <p>The loopback interface is needed only for source NAT flows to a target on this host. Such flows arise in two
-     * ways: a proxy translates between IPv4 and IPv6 ({@code :cross-family}), or this node takes over a peer's flows.
-     *
-     * <p>Limitation: the result ignores open connections. If a reload turns {@code :cross-family} off everywhere, Weir
-     * may detach from loopback, and the connections that still need it hang.
+     * <p>Limitation: open connections are not considered. Turning off {@code :cross-family} can therefore hang
+     * connections to local targets.
      */
     private List<String> replyInterfaces(State state) {
         Set<String> names = new HashSet<>(replies);
@@ -92,8 +88,7 @@ public record Hooks(Set<String> replies) {
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // A target at 127.0.0.1 or ::1 replies through lo only on flows that are translated between IPv4 and IPv6. The
-        // check above also allows for flows taken over from a peer, but those never go to a loopback address.
+        // Loopback targets need a hook on lo only for translation between IPv4 and IPv6.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }

@@ -16,12 +16,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The ids that targets, Maglev tables, groups and proxies have in the BPF maps, including freed ids that must not be
- * reused yet. Times are milliseconds of the engine's clock. Instances are never modified; each update works on a copy.
+ * An immutable record of the ids allocated in the BPF maps. Times are in milliseconds.
  *
- * @param proxies the proxies' ids, by name
- * @param nextProxy the id for the next new proxy. Proxy ids are never reused
- * @param listenerPorts the current and former listener ports, which must be flagged in the BPF port map
+ * @param nextProxy the next proxy id; these are never reused
  */
 public record Ids(
         Targets targets,
@@ -32,9 +29,10 @@ public record Ids(
         SharedMap<PortRange, ListenerPort> listenerPorts) {
 
     /**
-     * @param ids the map index of each target, including removed targets that may still have flows
-     * @param ports how many targets use each port
-     * @param pool the map indices, and how many target groups refer to each
+     * Maps targets to their indices and back.
+     *
+     * @param ports the number of targets per port
+     * @param pool the reference count of each index
      */
     public record Targets(
             SharedMap<Endpoint, TargetId> ids,
@@ -43,12 +41,12 @@ public record Ids(
             NumberPool pool) {}
 
     /**
-     * The allocation of Maglev tables. Each table occupies a slice of one large BPF array.
+     * Tracks where each Maglev table is stored in the shared BPF array.
      *
-     * @param byKey finds a table by its targets and weights
-     * @param bySlots finds a table by its contents
-     * @param freed the time at which each slice was freed. A packet in flight may still read these slices
-     * @param space the parts of the array that are in use
+     * @param byKey the tables, by targets and weights
+     * @param bySlots the tables, by contents
+     * @param freed when each old table was deleted. Packets in flight may still read these tables
+     * @param space the array's allocator
      */
     public record Tables(
             SharedMap<TableKey, Slice> byKey,
@@ -126,20 +124,18 @@ public record Ids(
     }
 
     /**
-     * A port that a listener uses or has used.
+     * The port of a current or removed listener.
      *
-     * @param bits the {@link PortBits} flags, which mark a listener port or a target port for each protocol
-     * @param targets the indices of the targets that may still have flows from this port
-     * @param idleSince when the port's last listener was removed, or {@link #IN_USE}
+     * @param bits see {@link PortBits}
+     * @param targets the indices of the targets that may have flows from this port
+     * @param idleSince when the listener was removed, or {@link #IN_USE}
      */
     public record ListenerPort(int bits, Set<Integer> targets, long idleSince) {}
 
     /**
-     * Recovers the ids from the maps after a restart. Targets are recognized by their endpoint, Maglev tables by their
-     * contents, groups by their tables, and proxies by their listeners.
+     * Recovers the ids from the BPF maps after a restart.
      *
-     * @param highestProxy the highest id of a proxy with connections. New proxies get higher ids, so that they do not
-     *     inherit the connections of a removed proxy
+     * @param highestProxy the highest proxy id in any existing flow
      */
     static Ids recovered(Image image, int highestProxy, long now) {
         // After a crash, the maps may still hold routes of a removed proxy. Do not reuse that proxy's id, because a new

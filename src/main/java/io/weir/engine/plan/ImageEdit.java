@@ -74,7 +74,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
     Map<ServiceKey, Service> services(Settings settings) {
         var edit = SharedMap.copyOf(base.services()).edit();
-        // Remove only the listeners that are gone for good. Removing and re-adding one would copy part of the map.
+        // The map is copy-on-write, so avoid removing and re-adding the same key.
         Set<ServiceKey> removed = new HashSet<>();
         parts.removed.proxies().forEach(part -> removed.addAll(part.listeners()));
         for (ProxyPart part : parts.added.proxies()) {

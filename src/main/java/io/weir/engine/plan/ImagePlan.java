@@ -13,16 +13,14 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The desired map contents, with the intermediate results from which they were computed. The next update reuses the
- * results for all unchanged parts of the configuration, so its cost depends mainly on the size of the change.
+ * The desired contents of the BPF maps, plus intermediate results that speed up the next update.
  *
- * @param basis the state from which the map contents were computed
- * @param parts the results for each proxy, in configuration order
+ * @param basis the state that this plan was computed from
  */
 public record ImagePlan(
         Image image, Ids ids, State basis, List<ProxyPart> parts, Hooks hooks, Retirements retirements) {
 
-    /** Creates the first plan after a process start. {@code image} is the BPF map contents read from the kernel. */
+    /** Creates the initial plan from the current contents of the BPF maps. */
     public static ImagePlan recovered(Image image, int highestProxy, long now) {
         Ids ids = Ids.recovered(image, highestProxy, now);
         return new ImagePlan(image, ids, State.INITIAL, List.of(), Hooks.NONE, Retirements.recovered(image, now));

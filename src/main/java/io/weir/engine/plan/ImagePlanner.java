@@ -26,13 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * Computes the desired contents of the BPF maps (the "image") from the engine's state, without side effects. Each
- * instance computes one update.
- *
- * <p>Unchanged proxies keep their previous results. The planner first gives ids and Maglev tables to new and changed
- * proxies. Then it releases the ids and tables of removed proxies.
- */
+/** Computes the desired contents of the BPF maps from the engine's state. Has no side effects. */
 public final class ImagePlanner {
 
     /** The seed of the hash that chooses a target. It is fixed, so that all nodes choose the same target. */
@@ -133,7 +127,7 @@ public final class ImagePlanner {
         for (RoutePart<?> route : proxyParts.removed.routes()) {
             route.keys().forEach(key -> groups.recordMove(groups.of(route.kind()), routes.get(key)));
         }
-        if (!isPreviousInstalled) { // the BPF maps may differ from the previous plan, so search both for old groups
+        if (!isPreviousInstalled) { // the last update was not applied, so check all entries
             for (Image image : List.of(previous.image(), installed.image())) {
                 image.services().forEach((key, service) -> groups.recordMove(service.group(), listeners.get(key)));
                 image.routes().forEach((key, route) -> groups.recordMove(route.group(), routes.get(key)));

@@ -8,13 +8,12 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * The current state of the data path. The planner uses it to decide when to reuse an id or detach an interface.
+ * The current state of the data path.
  *
- * @param image the contents of the BPF maps. Ids in these maps must not be reused
- * @param idleTargets the indices of targets without flows
- * @param replicaTargets the targets that need an index because TCP connections replicated from peers use them
- * @param oldestFlows scans the flow table, and returns the age of the oldest flow for each proxy id
- * @param checksRetiring whether to check now for interfaces that have neither listeners nor flows left
+ * @param idleTargets the targets without flows
+ * @param replicaTargets the targets of flows replicated from peers
+ * @param oldestFlows scans the flow table for the age of each proxy's oldest flow
+ * @param checksRetiring whether to look for unused interfaces now
  */
 public record Installed(
         Image image,

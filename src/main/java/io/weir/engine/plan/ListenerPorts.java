@@ -14,10 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * Updates the bitmap of the ports on which the data path handles client packets. After a listener is removed, existing
- * flows still need its ports. The ports stay in the bitmap until the listener's targets have no flows.
- */
+/** Maintains the bitmap of listener ports. A removed listener's ports stay set until its targets have no flows. */
 final class ListenerPorts {
 
     private static final int PORTS = 65_536;
@@ -36,7 +33,7 @@ final class ListenerPorts {
         this.previousTargets = previous.targets().pool();
     }
 
-    /** @param claimed the indices of the targets that serve each port range */
+    /** Marks the ports of the added proxies as in use. */
     void mark(List<ProxyPart> added, Map<PortRange, Set<Integer>> claimed) {
         Map<PortRange, Integer> bitsByRange = new HashMap<>();
         for (ProxyPart part : added) {
@@ -68,10 +65,7 @@ final class ListenerPorts {
         });
     }
 
-    /**
-     * Returns {@code targets} plus all targets that are no longer configured but still in the BPF maps. A failover may
-     * bring flows to any of them, so a removed listener's port must stay active until they are all idle.
-     */
+    /** Returns the given targets plus those awaiting deletion. We may still take over a peer's connections to them. */
     private Set<Integer> withUnconfigured(Set<Integer> targets) {
         Set<Integer> all = new HashSet<>(targets);
         previousTargets.taken.stream()
@@ -116,9 +110,7 @@ final class ListenerPorts {
     }
 
     /**
-     * Reads the listeners' ports back from the BPF map after a restart. The map lists single ports, so port ranges must
-     * be guessed. The saved {@link #ranges} mask shows roughly where ranges were. In those places, adjacent ports with
-     * equal flags are merged into one range.
+     * Rebuilds the port ranges from the BPF map after a restart, by merging adjacent ports that have the same flags.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();

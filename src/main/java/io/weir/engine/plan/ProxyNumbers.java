@@ -17,12 +17,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Gives each proxy a numeric id, which is the key of its routes in the BPF maps.
- *
- * <p>A proxy gets a new id when its listener changes. The old and the new listener briefly coexist in the maps, and
- * different ids keep their routes apart.
- *
- * <p>If a proxy's interface disappears and returns, the proxy regains its old id if that id is free.
+ * Assigns each proxy the id that identifies its routes in the BPF maps. A proxy gets a new id when its listener
+ * changes, because the old and new routes briefly coexist.
  */
 final class ProxyNumbers {
 

@@ -54,12 +54,12 @@ final class ProxyParts {
     final Changes removed = new Changes(new ArrayList<>(), new ArrayList<>());
     final List<GroupPart> removedGroups = new ArrayList<>();
 
-    /** The target indices that new or changed target groups use, keyed by the listener's port range. */
+    /** Maps listener ports to target indices. Covers only new and changed groups. */
     final Map<PortRange, Set<Integer>> claimed = new HashMap<>();
 
     record Changes(List<ProxyPart> proxies, List<RoutePart<?>> routes) {
 
-        /** Visits each proxy's default group, and a route's group once per BPF map entry. Groups may repeat. */
+        /** Calls the visitor once for each reference to a target group. */
         void forEachGroupUse(Consumer<GroupKind> visitor) {
             proxies.forEach(part -> visitor.accept(part.kind()));
             routes.forEach(route -> route.keys().forEach(_ -> visitor.accept(route.kind())));
@@ -135,8 +135,7 @@ final class ProxyParts {
             defaultGroup.addLimits(limits);
             routes.forEach(route -> route.group().addLimits(limits));
             sniRoutes.forEach(route -> route.group().addLimits(limits));
-            // A proxy can have thousands of routes, so use a view of them instead of a copy. If the routes are
-            // unchanged, reuse the previous view, because comparing a list with itself is fast.
+            // Reuse the old list if the routes are unchanged. That makes later equals() calls cheap.
             List<RouteStatus> routeStatus = before != null && before.routes() == routes
                     ? before.status().routes()
                     : MappedList.of(routes, RoutePart::status);
@@ -260,10 +259,7 @@ final class ProxyParts {
             return tables.of(SteeredTables.apply(spec, state.steering().getOrDefault(proxy.name(), Steering.NONE)));
         }
 
-        /**
-         * Assigns each target its map index. The index is 0 for an unresolved target, and for a new link-local target
-         * whose interface does not exist.
-         */
+        /** Assigns each target its map index, or 0 if it has no usable address. */
         private List<TargetStatus> claim(GroupPlan plan) {
             List<TargetStatus> status = new ArrayList<>(plan.targets().size());
             List<Integer> indices = new ArrayList<>(plan.targets().size());

@@ -14,31 +14,21 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Tracks <em>retiring</em> interfaces, which have no listeners left but stay attached for their open connections.
+ * Keeps Weir attached to interfaces that have no listeners left, until their connections end. Flows do not record their
+ * interface, so Weir guesses it from their proxy and age.
  *
- * <p>Flows do not record their interface, so Weir must guess which flows to wait for before it detaches one. It waits
- * for the flows of the proxies that listened there, and for those of all deleted proxies. It ignores flows that began
- * after the interface lost its last listener.
- *
- * @param listeners for each interface index, the ids of the existing proxies that have ever listened there
- * @param since for each interface index, the time when it lost its last listener
- * @param inherited the interfaces that an earlier Weir process attached. Any proxy that still has a flow from that
- *     process is assumed to have listened on them
- * @param startedAt when this process first computed the contents of the BPF maps
+ * @param listeners the proxies that have listened on each interface
+ * @param since when each interface lost its last listener
+ * @param inherited the interfaces attached by the previous Weir process
+ * @param startedAt when this process started
  */
 public record Retirements(
         Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited, long startedAt) {
 
-    /**
-     * A flow that seems to have begun up to this long after its listener's removal may still belong to that listener.
-     * This is because flow ages are rounded to seconds, and the removal itself takes time.
-     */
+    /** A safety margin for comparing flow start times, which are accurate only to the second. */
     private static final long MARGIN_MS = 2_000;
 
-    /**
-     * After a restart, recovers the interfaces that have no listeners left and are waiting to be detached. The BPF maps
-     * do not store when the wait began, so assume {@code now}. At worst, this delays the detaching.
-     */
+    /** Restores the list of draining interfaces after a restart. Their timers start again at {@code now}. */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
         Map<Integer, Long> since = new HashMap<>();
@@ -114,8 +104,8 @@ public record Retirements(
     }
 
     /**
-     * Returns the attachments of interfaces that stay attached only until their last flows end. They do not switch to a
-     * new :xdp-mode that a driver might refuse, because a reload should not fail for an obsolete interface.
+     * Returns the hooks of interfaces that are waiting to be detached. An interface keeps its XDP mode if switching
+     * could fail.
      */
     Map<String, Hook> hooks(State state, Image installed) {
         XdpMode configured = state.settings().xdpMode();

@@ -47,10 +47,7 @@ public final class ReuseDelay {
         return waiting;
     }
 
-    /**
-     * Returns the indices of the targets that the engine should now check for remaining flows. A target is included
-     * once {@link #targetMs} ms have passed since the target or its listener was removed.
-     */
+    /** Returns the indices of the targets that are due to be checked for remaining flows. */
     public static Set<Integer> targetsToCheck(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);
         Set<Integer> indices = new HashSet<>();

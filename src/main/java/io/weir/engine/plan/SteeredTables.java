@@ -18,19 +18,16 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Applies the temporary weights of {@code weir rebalance} ({@link Steering}) to the lookup tables that select targets.
- * The node's status still shows the normal weights.
- *
- * <p>The lookup tables are in BPF maps. If the process is killed, the temporary weights therefore stay in effect until
- * Weir is started again.
+ * Applies the temporary weights of {@code weir rebalance} to the lookup tables. If Weir is killed, these weights remain
+ * until it restarts.
  */
 public final class SteeredTables {
 
     private SteeredTables() {}
 
     /**
-     * Returns the exact effective weights of a group's targets. The list normally has one map. It has two maps if the
-     * weights differ between the lookup tables for IPv4 and IPv6 clients. The group must not use session persistence.
+     * Returns the targets' effective weights: one map, or two if IPv4 and IPv6 differ. Not for groups with session
+     * persistence.
      */
     public static List<Map<Endpoint, Integer>> weights(Group group, Proxy proxy, State state) {
         GroupPlan plan = GroupPlan.of(group, proxy, WeightInputs.of(proxy, state.settings()), false, state);

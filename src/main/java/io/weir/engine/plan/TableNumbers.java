@@ -22,7 +22,7 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
 
-/** Finds or builds a Maglev table for each set of targets and weights. Each map update uses a new instance. */
+/** Allocates Maglev tables during one update of the BPF maps. */
 final class TableNumbers {
 
     private final SharedMap.Edit<TableKey, Slice> tables;
@@ -36,13 +36,12 @@ final class TableNumbers {
     private final TargetNumbers indices;
     private final long now;
 
-    /** The Maglev tables that may have gained their first user or lost their last one. */
+    /** The tables that may need to be added or freed. */
     final Set<Slice> touched = new HashSet<>();
 
     /**
-     * @param inMaps all Maglev tables that the BPF maps currently hold
-     * @param isRecovered true if {@code before} was read from the BPF maps after a restart. The configuration may have
-     *     changed in the meantime, so every table is then checked, and freed if no group uses it
+     * @param inMaps the tables currently in the BPF maps
+     * @param isRecovered true after a restart, to free any leftover tables
      */
     TableNumbers(Ids.Tables before, Collection<Slice> inMaps, boolean isRecovered, TargetNumbers indices, long now) {
         this.indices = indices;
@@ -90,7 +89,7 @@ final class TableNumbers {
                 return identical == null ? allocate(new Slice(offset.getAsInt(), size), slots) : identical;
             }
         }
-        // There is no space for a new table. Try to share an identical existing table, of any allowed size.
+        // Out of space. Look for an existing table that we can share.
         for (int size : spec.sizes()) {
             if (bySlots.get(buildSlots(spec, size)) instanceof Slice identical) {
                 return identical;

@@ -5,8 +5,8 @@ package io.weir.engine.plan;
 public enum TableOrder {
     /** Maglev hashing of the targets' addresses and ports. */
     BY_ENDPOINT,
-    /** Maglev hashing that ignores the targets' ports, so that all groups send a client to the same host. */
+    /** Ignores ports, so that a client reaches the same server for every service. */
     BY_HOST,
-    /** Weighted round robin. It matches the weights exactly, so the least-connections algorithm uses it too. */
+    /** Weighted round robin. */
     ROUND_ROBIN
 }

@@ -15,10 +15,7 @@ import java.util.Set;
 /** Assigns each target an index in the BPF target map. Each update of the maps uses a new instance. */
 final class TargetNumbers {
 
-    /**
-     * A flow replicated from a peer needs a target index, even if its target is not configured here. Such flows must
-     * leave this many indices free for the targets that are configured on this node.
-     */
+    /** The number of indices reserved for locally configured targets. */
     private static final int RESERVED = 1_024;
 
     private final SharedMap.Edit<Endpoint, TargetId> targets;
@@ -61,8 +58,8 @@ final class TargetNumbers {
     }
 
     /**
-     * Gives an index to the target of a replicated TCP connection, even if the target is not configured here. The call
-     * to {@code release} only drops a reference count. The index is not freed while any flow uses it.
+     * Registers a target that a peer's connection uses, if there is room. The target stays registered as long as it has
+     * flows.
      */
     void retain(Endpoint endpoint, long now) {
         if (isKnown(endpoint) || pool.nextFree(inMaps::get) < State.TARGET_CAPACITY - RESERVED) {

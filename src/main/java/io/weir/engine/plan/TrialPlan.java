@@ -16,11 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * Checks whether a configuration fits into the BPF maps, with a dry run of the planner. The run starts from empty maps,
- * and assumes that all configured interfaces exist. Adding up sizes would overestimate the need, because the planner
- * shares Maglev tables between groups, and shrinks the tables when space is short.
- */
+/** Checks whether a configuration fits into the BPF maps, by doing a dry run of the planner. */
 public final class TrialPlan {
 
     /** Host names get placeholder addresses, counting up from 240.0.0.0 (a reserved IPv4 range). */
@@ -33,7 +29,9 @@ public final class TrialPlan {
         return capacityError(desired, Map.of());
     }
 
-    /** Checks that the BPF maps have room if each host name resolves to one address. Skipped if there is no name. */
+    /**
+     * Like {@link #capacityError}, but counts each host name as one target. Checks nothing if there are no host names.
+     */
     public static Optional<String> errorWithNames(Desired desired) {
         Map<String, List<IpAddress>> names = new HashMap<>();
         desired.proxies().stream()

@@ -32,8 +32,8 @@ record WeightInputs(
     }
 
     /**
-     * Whether to select targets by hashing only the client's address. Table-based session persistence uses this too: a
-     * new client may open several connections before it has a table entry, and they should all reach one target.
+     * Whether to select targets by hashing only the client's address. A sticky table needs this too, so that a new
+     * client's parallel connections reach the same target.
      */
     boolean isByClient(boolean isPersistent) {
         return isPersistent || hasStickyTable && algorithm.hashes();

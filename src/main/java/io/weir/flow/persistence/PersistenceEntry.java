@@ -7,22 +7,18 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Pins a client to a server. The entry has ages instead of timestamps, because the clocks of hosts differ.
+ * Pins a client to a server. Times are relative, because the clocks of hosts differ.
  *
- * @param server the address and port that the client's latest connection went to. Empty if an operator has cleared the
- *     entry. A cleared entry stays in the table so that it can be replicated
- * @param age the time since the client's latest connection, or since the entry was cleared
- * @param ttl the time until the entry expires
+ * @param server empty if an operator has cleared the entry, which is kept so that peers learn of this
+ * @param age the time since the entry was last used or cleared
+ * @param ttl the time until it expires
  */
 public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age, Duration ttl) {
 
     /** @param group the id of a group of proxies that share their session persistence entries */
     public record Key(int group, Cidr client) {}
 
-    /**
-     * Merges two entries for one client. The newer entry wins. It also inherits the older entry's lifetime, if that is
-     * longer, in two cases: both name the same server address, or the newer entry records an operator's deletion.
-     */
+    /** Merges two entries for one client. The newer wins, but may inherit the longer lifetime. */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry newer = other.age.compareTo(age) < 0 ? other : this;
         boolean extend =

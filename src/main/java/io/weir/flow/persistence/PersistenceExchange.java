@@ -15,8 +15,6 @@ import java.util.function.Predicate;
 
 /**
  * Replicates the session persistence table. Each peer gets the whole table when it connects, and then periodic updates.
- * These are not acknowledged, because a link either delivers all frames or goes down. A peer need not wait for an
- * update to learn a new client's target, because flow replication reveals that too.
  */
 public final class PersistenceExchange {
     /** The maximum number of frames per peer and round. The limit leaves room for flow replication on the same link. */

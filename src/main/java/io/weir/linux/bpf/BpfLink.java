@@ -56,10 +56,7 @@ public final class BpfLink extends BpfHandle {
         return create("XDP (" + mode.text() + ")", program, interfaceIndex, XDP, mode.flag());
     }
 
-    /**
-     * Attaches a program to TCX. The program is placed first, so that no other program can consume packets before it
-     * runs. Kernels without TCX fail with EINVAL; use {@link TcFilter} there.
-     */
+    /** Attaches a program to TCX, ahead of all others. Fails with EINVAL if the kernel lacks TCX. */
     public static BpfLink tcx(BpfProgram program, int interfaceIndex, TcDirection direction) {
         return create("TC " + direction.text(), program, interfaceIndex, tcxType(direction), BPF_F_BEFORE);
     }

@@ -29,10 +29,7 @@ public final class BpfObject implements AutoCloseable {
     private static final int LOG_BUFFER = 56;
     private static final int LOG_SIZE = 64;
 
-    /**
-     * The size of the verifier log: the most that Linux 5.1 accepts. It is this large because kernels before 6.4 drop
-     * the end of a log that does not fit, and the error message is at the end.
-     */
+    /** The largest verifier log that Linux 5.1 accepts. A smaller buffer could cut off the error message. */
     private static final int LOG_BYTES = (1 << 24) - 1;
 
     private static final NativeFunction OPEN =

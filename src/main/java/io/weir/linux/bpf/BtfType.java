@@ -3,12 +3,11 @@ package io.weir.linux.bpf;
 import java.util.List;
 
 /**
- * One raw entry of the BTF type section.
+ * One BTF type.
  *
- * @param kind a BTF_KIND_* constant
- * @param sizeOrType the size in bytes. For a pointer, alias or array, it is the id of the underlying type instead
- * @param count the number of array elements
- * @param members a struct's fields (with bit offsets), an enum's constants, or a section's variables
+ * @param sizeOrType the size in bytes, or the id of the referenced type, depending on {@code kind}
+ * @param count an array's length
+ * @param members the fields, enum constants or variables. Field offsets are in bits
  */
 record BtfType(int kind, String name, int sizeOrType, int count, List<Member> members) {
 

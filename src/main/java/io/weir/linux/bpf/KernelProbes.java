@@ -35,7 +35,7 @@ public final class KernelProbes {
 
     private KernelProbes() {}
 
-    /** Returns empty if this thread may not load BPF programs, because the feature probes would be unreliable. */
+    /** Returns empty if this thread lacks permission to load BPF programs. */
     public static Optional<KernelProbes> ifPermitted() {
         int result = load(CLEAR_R0, EXIT);
         if (result >= 0) {
@@ -55,10 +55,7 @@ public final class KernelProbes {
         return hasAtomic(COMPARE_AND_EXCHANGE);
     }
 
-    /**
-     * Whether the JIT supports this atomic operation. Checks that a test program was really compiled, because the
-     * kernel may also accept the program and interpret it.
-     */
+    /** Whether the JIT can compile this atomic operation. */
     boolean hasAtomic(int operation) {
         long clearStackSlot = instruction(0x7a, FRAME_POINTER, -8, 0);
         long atomicOnStackSlot = instruction(0xdb, FRAME_POINTER, -8, operation);

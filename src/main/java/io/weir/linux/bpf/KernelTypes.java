@@ -23,7 +23,7 @@ public final class KernelTypes {
     static final String X86_ONLY = "cpuinfo_x86";
     private static final int MFD_CLOEXEC = 1;
 
-    /** The path of the reduced BTF file, valid until the process ends. If empty, libbpf uses the kernel's full BTF. */
+    /** The path of a temporary BTF file with only the types that Weir needs. Empty if it could not be created. */
     public static final Optional<String> FILE = extract();
 
     private KernelTypes() {}

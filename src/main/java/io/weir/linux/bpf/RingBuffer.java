@@ -10,9 +10,8 @@ import java.lang.invoke.VarHandle;
 import java.util.function.Consumer;
 
 /**
- * The consumer side of a BPF ring buffer, for a single thread. The buffer is mapped into memory, so reading needs no
- * system call. The mapping has a page with the consumer's position, a page with the producer's position, and then the
- * data twice, so that a record that wraps around is contiguous (Documentation/bpf/ringbuf.rst).
+ * Reads a BPF ring buffer through shared memory. Not thread-safe. For the layout, see the kernel's
+ * Documentation/bpf/ringbuf.rst.
  */
 public final class RingBuffer implements AutoCloseable {
 

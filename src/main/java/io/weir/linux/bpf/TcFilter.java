@@ -42,10 +42,7 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
     private static final int EGRESS = 2;
     private static final int BOTH = INGRESS | EGRESS;
 
-    /**
-     * The size of the kernel's struct tcmsg, in bytes. The upper 16 bits of its last field, tcm_info, are the filter's
-     * priority.
-     */
+    /** The size of the kernel's struct tcmsg. Its last field holds the filter's priority in the upper 16 bits. */
     private static final int TCMSG_BYTES = 20;
 
     private static final short RTM_GETTFILTER = 46;

@@ -36,7 +36,7 @@ public record FileAccess(boolean isReadable, Optional<Path> writableVia) {
         }
     }
 
-    /** Walks down a path from the root, and returns the first directory whose entries other users can replace. */
+    /** Finds a parent directory that other users can reach and modify. */
     private static Optional<Path> replaceable(List<Entry> parents) {
         return parents.stream()
                 .takeWhile(Entry::othersCanEnter)

@@ -13,11 +13,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Provides locks between processes. Each lock covers one byte of a private file, and ends when the process exits.
+ * A file lock that keeps other Weir processes out.
  *
- * <p>Older Weir versions take a write lock on another file, {@code legacy}. To exclude them, this class also takes a
- * read lock on that file. A write lock would be unsafe: the file is world-readable, so any user could block Weir by
- * holding a read lock.
+ * <p>Older versions lock a different file, so we lock both. The old file is world-readable, so we use a shared lock on
+ * it, which unprivileged users cannot block.
  */
 public final class LockFile {
 
@@ -104,11 +103,8 @@ public final class LockFile {
     }
 
     /**
-     * Finds the lock holder's pid in /proc/locks. Each line ends with the pid, device:inode, first byte and last byte:
-     * {@code 1: POSIX ADVISORY WRITE 4711 00:1a:123 99 99}.
-     *
-     * <p>The device is not compared, so any user could fake a match by locking a file with the same inode number on
-     * another device. Processes of untrusted users are therefore ignored.
+     * Finds the pid of the lock's holder in /proc/locks. Ignores untrusted users' processes, because they could fake a
+     * match.
      */
     private static Optional<Long> holder(Stream<String> locks, String inode, long position) {
         return locks.map(line -> line.trim().split(" +"))

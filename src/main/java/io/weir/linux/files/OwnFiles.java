@@ -255,7 +255,7 @@ public final class OwnFiles {
         SafePath.resolve(path);
     }
 
-    /** Creates a directory if needed, and sets its permissions. Leaves sticky and other users' directories alone. */
+    /** Like {@code mkdir -p} plus {@code chmod}. Skips the chmod if the directory is sticky or not ours. */
     public static void directory(Path path, String permissions) throws IOException {
         Path directory = directory(path);
         Set<PosixFilePermission> mode = PosixFilePermissions.fromString(permissions);

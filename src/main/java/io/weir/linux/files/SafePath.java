@@ -30,10 +30,8 @@ public final class SafePath {
     }
 
     /**
-     * Returns the path with symlinks resolved. The file itself may be missing, or belong to an untrusted user. A caller
-     * that relies on the file's content must also call {@link #requireOwner}.
-     *
-     * @throws UntrustedFileException if an untrusted user owns or could replace a directory or symlink on the path
+     * Like realpath(3), but throws if an untrusted user could redirect the path. The file need not exist. Before
+     * trusting its content, call {@link #requireOwner}.
      */
     static Path resolve(Path path) throws IOException {
         return resolve(path, Trust.CURRENT);
@@ -48,7 +46,7 @@ public final class SafePath {
             Path name = remaining.pop();
             if (name.toString().equals("..")) {
                 current = Optional.ofNullable(current.getParent()).orElse(current);
-                isShared = true; // the permissions of ".." are not checked, so assume that others can write to it
+                isShared = true; // to be safe, assume that others can write to the parent directory
             } else if (!name.toString().isEmpty() && !name.toString().equals(".")) {
                 Path next = current.resolve(name);
                 Optional<Entry> entry = Entry.of(next);
@@ -90,8 +88,7 @@ public final class SafePath {
     }
 
     private void requireSafe(Entry entry) throws IOException {
-        // Skip the owner check for a regular file, because it cannot redirect the path, and logrotate may change its
-        // owner. Never skip the check when untrusted users can write to the directory (isShared).
+        // A regular file in a private directory may have any owner, because logrotate may chown it.
         if (!entry.isFile() || isShared) {
             requireOwner(entry, trust);
         }

@@ -42,7 +42,7 @@ public final class Neighbours implements AutoCloseable {
     private static final int NUD_NOARP = 0x40;
     private static final int NUD_PERMANENT = 0x80;
 
-    /** The unit in which the kernel reports the age of an entry. It is 100 on all supported architectures. */
+    /** The kernel reports the age of an ARP or NDP entry in hundredths of a second. */
     private static final int USER_HZ = 100;
 
     private final NetlinkSocket socket = NetlinkSocket.route();

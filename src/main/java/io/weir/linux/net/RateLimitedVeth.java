@@ -39,8 +39,8 @@ public record RateLimitedVeth(int txIfindex, int rxIfindex) {
     private static final int LINKLAYER_ETHERNET = 1;
 
     /**
-     * The TBF qdisc limits bytes per second, but Weir needs to limit packets per second. So TBF charges this large
-     * overhead (in bytes) for each packet, which makes the packet's real size almost irrelevant.
+     * The TBF qdisc can only limit bytes per second. To limit packets instead, we make it count every packet as about
+     * 60 kB.
      */
     private static final int OVERHEAD_BYTES = 60_000;
 

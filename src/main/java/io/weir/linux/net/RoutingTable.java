@@ -55,7 +55,7 @@ public final class RoutingTable implements AutoCloseable {
         return source(address, interfaceIndex, RTN_UNICAST);
     }
 
-    /** Returns the source address that this host uses to reach one of its own addresses; empty for other addresses. */
+    /** Like {@link #sourceTo}, but for a destination on this host. */
     public Optional<byte[]> sourceToLocal(byte[] address) {
         return source(address, 0, RTN_LOCAL);
     }

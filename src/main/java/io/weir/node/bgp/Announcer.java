@@ -25,9 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Controls the BGP announcements, and polls BIRD's sessions. Whether a VIP is announced depends on the node's readiness
- * and on target health. For NAT source addresses ({@link SourcePrefixes}), only readiness matters: open connections
- * need these addresses even if all targets are unhealthy.
+ * Decides which VIPs and NAT source addresses to announce by BGP, and monitors BIRD's sessions.
+ *
+ * <p>Source addresses stay announced even if all targets are unhealthy, because open connections need them.
  */
 public final class Announcer {
 

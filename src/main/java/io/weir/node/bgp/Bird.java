@@ -74,12 +74,7 @@ public final class Bird {
         });
     }
 
-    /**
-     * Returns each neighbour's BFD state in lower case, keyed by both {@code ADDRESS} and {@code ADDRESS%INTERFACE}.
-     * The BGP state does not show whether BFD works: a session stays up even if the router has never answered BFD.
-     *
-     * @throws IOException if BIRD cannot be queried; the message includes advice
-     */
+    /** Returns each neighbour's BFD state, such as "up". Look it up by {@code ADDRESS} or {@code ADDRESS%INTERFACE}. */
     public static Map<String, String> bfdStates(Path socket) throws IOException {
         return query(socket, bird -> {
             Map<String, String> states = new HashMap<>();

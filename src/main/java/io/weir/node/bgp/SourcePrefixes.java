@@ -9,12 +9,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The BGP routes that bring full NAT replies back to this node. The node announces each of its NAT source addresses. It
- * also announces the enclosing networks, so that it can receive the replies for a peer that has failed.
+ * Routes full NAT replies back to this node, using BGP. Each node announces host routes for its NAT addresses, plus the
+ * whole NAT network. If a node fails, the network route leads its replies to the other nodes.
  *
- * <p>Limitation: a PROXY protocol connection taken over from a failed peer can stall if its target runs on this node.
- * The target still replies to the peer's NAT address, so the replies go out to the router, which may send them back.
- * They then arrive on an unexpected interface, so Weir's TCP state tracking ignores them as possibly forged.
+ * <p>After such a failover, PROXY protocol connections to a local target can stall.
  */
 public final class SourcePrefixes {
 

@@ -89,8 +89,8 @@ public final class ConnectionResets {
         if (!resetProxies.isEmpty()) {
             countActive(key -> resetProxies.contains(key.proxy()) && !healthy.contains(key), failed);
         }
-        // Reset a target's connections when it fails. It may get more later, for example from a peer. Reset those too,
-        // but not while Weir deliberately uses the failed target because no healthy one is left.
+        // Reset the connections of targets that have just failed. Repeat if a failed target gains connections while it
+        // is out of service.
         Set<Place> due = new HashSet<>();
         failed.forEach((key, count) -> {
             Long previous = countsAtLastScan.get(key);

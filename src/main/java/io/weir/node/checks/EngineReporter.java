@@ -51,8 +51,8 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.report(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // The engine remembers whether a target is down through this host's own fault, such as a missing route. If this
-        // check disagrees, as it can after a restart or when the cause changes, send the engine an update.
+        // A local fault is a problem on this host, such as a missing route. Tell the engine when one begins or ends,
+        // even though the target stays unhealthy.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {

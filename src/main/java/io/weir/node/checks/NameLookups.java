@@ -101,10 +101,7 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /**
-     * Schedules periodic DNS lookups for the targets' host names. Also saves the addresses of client host names, which
-     * source routes use, in the DNS cache file. Client host names are not looked up periodically.
-     */
+    /** Updates the host names to watch and the DNS cache after a configuration change. */
     void update(Snapshot snapshot) {
         Desired desired = snapshot.desired().orElseThrow();
         Map<String, Duration> hosts = refreshIntervals(desired);
@@ -128,10 +125,7 @@ final class NameLookups implements AutoCloseable {
                 .collect(Collectors.toMap(Named::host, Named::refresh, BinaryOperator.minBy(Duration::compareTo)));
     }
 
-    /**
-     * Sends a host name's known addresses to the engine. This is needed even after a failed DNS lookup, because it is
-     * the only way for the engine to get addresses that were loaded from the DNS cache file.
-     */
+    /** Reports the addresses of a host name, whether they came from DNS or from the cache file. */
     private void report(NameStatus name) {
         if (!name.isUnresolved()) {
             engine.report(
@@ -165,8 +159,8 @@ final class NameLookups implements AutoCloseable {
     }
 
     /**
-     * Returns the addresses of a host name. For SRV records ({@code srv:_pg._tcp.example.com}) or a target file, the
-     * result is empty: service discovery loads those targets and reports them directly to the engine.
+     * Returns the addresses of a host name. For a "srv:" or "file:" name, runs service discovery instead and returns an
+     * empty list.
      */
     List<IpAddress> resolve(String host) {
         if (TargetSource.parse(host).isPresent()) {

@@ -94,7 +94,7 @@ final class TargetChecks implements AutoCloseable {
         }
         absent.removeIf(probes::containsKey);
         CheckResults results = engine.state().checks();
-        // Peers check the "shared" targets on this node's behalf. Check those here only if their health is in doubt.
+        // Skip targets that a peer checks for us, unless their health is in doubt.
         Map<ProxyTarget, Probe> remaining = peerChecked.isEmpty() ? probes : new LinkedHashMap<>(probes);
         peerChecked.stream().filter(results::isUndisputed).forEach(remaining::remove);
         if (!remaining.equals(localProbes) || !absent.equals(formerTargets)) {
@@ -120,10 +120,7 @@ final class TargetChecks implements AutoCloseable {
                 && IntStream.range(0, after.size()).allMatch(i -> hasSameChecks(before.get(i), after.get(i), settings));
     }
 
-    /**
-     * Whether a proxy's health checks are certain to be unaffected by a status change. If the proxy has targets with
-     * host names, any change may mean new addresses to check.
-     */
+    /** Whether the proxy's health checks are unchanged. Returns false if in doubt, as with DNS targets. */
     private static boolean hasSameChecks(ProxyStatus before, ProxyStatus after, Settings settings) {
         Proxy old = before.proxy();
         Proxy proxy = after.proxy();
@@ -149,10 +146,7 @@ final class TargetChecks implements AutoCloseable {
                         .equals(after);
     }
 
-    /**
-     * Builds the check of each target. If a target is in several groups of a proxy, the first group's check wins. If
-     * SRV records or a file list a target by host name, the check uses that name, for example as its Host header.
-     */
+    /** Builds one health check per proxy and target. If a target is listed twice, the first entry wins. */
     private static Map<ProxyTarget, Probe> probes(List<ProxyStatus> proxies, Settings settings, Observed observed) {
         // Keep the insertion order, so that the targets of one group are checked at about the same time.
         Map<ProxyTarget, Probe> probes = new LinkedHashMap<>();
@@ -235,8 +229,8 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Finds health checks that connect to one of this node's listeners. Packets from this host to its own VIP bypass
-     * the data path, so such a check never reaches the listener's targets.
+     * Detects health checks aimed at this node's own VIPs. They cannot work, because local traffic is not
+     * load-balanced.
      */
     static final class OwnListeners {
 

@@ -46,8 +46,8 @@ public final class AddressHook {
     }
 
     /**
-     * @param configuration supplies the active configuration; empty while this node must not take addresses
-     * @param onMoved called with the addresses once the hook confirms that it has moved them to this host
+     * @param configuration returns empty to disable the hook
+     * @param onMoved called after addresses have moved to this host
      */
     public AddressHook(
             Supplier<Optional<Desired>> configuration,
@@ -105,10 +105,7 @@ public final class AddressHook {
                 .map(name -> new Job(name, settings.commands().getOrDefault(name, List.of()), owned.of(desired)));
     }
 
-    /**
-     * Runs the hook program, and returns whether it succeeded. If this node stops being master for one of the job's
-     * addresses, the program is killed, so that it cannot fight the new master. Leftover children are always killed.
-     */
+    /** Runs the hook and returns true on success. Kills it if this node stops being master. */
     private boolean run(Job job, Call call) throws InterruptedException {
         List<String> argv = new ArrayList<>(job.command());
         argv.add(call.argument());

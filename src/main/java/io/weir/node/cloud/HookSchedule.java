@@ -56,10 +56,7 @@ final class HookSchedule {
         return Optional.of(nextCall).filter(_ -> now >= dueAt);
     }
 
-    /**
-     * Returns the address hook's current error. The hook's {@code take} call moves addresses to this host, and {@code
-     * status} checks that they are here. So a failed {@code status} is an error only after a successful {@code take}.
-     */
+    /** Returns why the addresses could not be moved to this host, or empty if nothing has failed. */
     Optional<String> failure() {
         return failure;
     }

@@ -58,8 +58,7 @@ public final class MasterAddresses {
         ControlPlane control = desired.settings().control();
         boolean isVrrpRunning = hasVrrpSocket.getAsBoolean();
         hasSeenVrrp |= isVrrpRunning;
-        // If keepalived has stopped, the peer is now the master, so this node owns no addresses. Do not trust the last
-        // VRRP role or the interfaces' addresses: a killed keepalived leaves both unchanged.
+        // keepalived has stopped, so this node is not the master, even if it still has the VIPs.
         if (hasSeenVrrp && !isVrrpRunning) {
             return List.of();
         }
@@ -67,8 +66,7 @@ public final class MasterAddresses {
             return select(desired, !hasSeenVrrp && !control.cluster().enabled());
         }
         Collection<VipRole> allRoles = roles.get().values();
-        // A role from before Weir's start may be stale, because keepalived may have been killed while Weir was down. So
-        // trust such a role only if keepalived is running now.
+        // A role saved before Weir started may be stale. Trust it only if keepalived is running.
         long masters = allRoles.stream()
                 .filter(role -> role instanceof VipRole.Master && (isVrrpRunning || role.since() >= startMs))
                 .count();

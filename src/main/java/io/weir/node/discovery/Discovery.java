@@ -34,19 +34,15 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Discovers targets by watching their sources, which are SRV records and files. Sources are keyed by {@link
- * TargetSource#text}. No thread runs until the first source is added.
- *
- * <p>Files are read on separate threads without a lock, so a hung file system cannot delay other sources or a reload.
- *
- * <p>A source can have an empty target list, for example if a configuration rollback refers to a deleted file.
+ * Discovers targets by watching SRV records and files. Each file is read on its own thread, so a hung file system
+ * blocks nothing else.
  */
 public final class Discovery implements AutoCloseable {
 
     /** The polling interval. Noticing a changed file can take two intervals; see {@link PolledFile}. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-    /** How long a poll waits for the sources to be read. A later poll collects the results of slower reads. */
+    /** How long a poll waits for results. Late results go to a later poll. */
     private static final Duration POLL_WAIT = Duration.ofMillis(50);
 
     /** The timeout for each of the two steps of {@link #load}: reading the sources, and resolving host names. */

@@ -53,8 +53,8 @@ final class Entries {
                     samePriority.stream().mapToInt(Service::weight).max().orElse(0);
             boolean hasZero = samePriority.stream().anyMatch(service -> service.weight() == 0);
             for (Service service : samePriority) {
-                // An SRV answer may list only some of a host's addresses. Suspect this if all of the host's IPv4 or
-                // IPv6 addresses have vanished. Then pass an empty list, which forces a DNS lookup of the host.
+                // SRV answers can omit A or AAAA records. If a type that we saw before is missing, resolve the host
+                // name ourselves.
                 boolean hasAllFamilies = families(service.addresses())
                         .containsAll(families(previousAddresses.getOrDefault(service.host(), List.of())));
                 List<IpAddress> addresses = hasAllFamilies ? service.addresses() : List.of();
@@ -66,10 +66,7 @@ final class Entries {
         return entries;
     }
 
-    /**
-     * Gives an SRV record of weight 0 "a very small chance", as RFC 2782 asks. For example, the weights 0, 5 and 10
-     * become 1, 50 and 100. If all weights of a priority are 0, each becomes the default weight.
-     */
+    /** Scales SRV weights so that weight 0 still gets a little traffic (RFC 2782). */
     private static int adjustForZero(int weight, int maxWeight) {
         return maxWeight == 0
                 ? Listing.DEFAULT_WEIGHT

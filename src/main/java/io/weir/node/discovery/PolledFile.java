@@ -11,12 +11,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/**
- * Polls a file for changes. Unlike inotify, this follows all symlinks and works on network mounts. Not thread-safe.
- *
- * <p>To avoid reading a half-written file, this class waits until two polls see the same file attributes. It skips the
- * wait if the file keeps being replaced by renaming, because a rename is atomic.
- */
+/** Polls a file for changes. Unlike inotify, polling works with symlinks and network mounts. Not thread-safe. */
 final class PolledFile {
 
     static final int MAX_UNSTABLE_POLLS = 25;

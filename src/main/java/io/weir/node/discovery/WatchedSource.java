@@ -48,7 +48,7 @@ final class WatchedSource {
     private static final Logger LOG = LoggerFactory.getLogger(WatchedSource.class);
     private static final long RETRY_MS = 5_000;
 
-    /** A file read that takes longer than this is reported as a problem. DNS lookups have their own timeout. */
+    /** Report a problem if reading a file takes longer than this. */
     private static final long READ_STALL_MS = 10_000;
 
     /** How long to wait for new host names to resolve before a changed target list is used anyway. */
@@ -242,10 +242,7 @@ final class WatchedSource {
         }
     }
 
-    /**
-     * Whether to delay a new target list until its host names resolve. Applied too early, the list would lack the
-     * unresolved servers, and all clients could go to one server or to a backup.
-     */
+    /** Whether new host names are still being resolved. We wait briefly, so that all new targets are added together. */
     private boolean awaitsNewNames(Collection<NameStatus> names, long now) {
         boolean isPending = names.stream()
                 .anyMatch(name -> name.isUnresolved() && name.lastError().isEmpty());

@@ -6,12 +6,10 @@ import java.time.Duration;
 import jdk.management.VirtualThreadSchedulerMXBean;
 
 /**
- * Breaks deadlocks of virtual threads by adding carrier threads. A virtual thread that loads or initializes a class is
- * pinned to its carrier (JEP 491), even while it waits for a lock. Once all carriers are pinned like this, the virtual
- * thread that should get the lock next cannot run, so all virtual threads hang. With two CPUs, three health checks are
- * enough to cause this.
+ * A watchdog that adds carrier threads when virtual threads stop making progress. This happens if every carrier is
+ * stuck in class loading (JEP 491).
  *
- * <p>This class logs nothing and uses only JDK classes, because the deadlock can involve the lock of a jar file.
+ * <p>The watchdog must not get stuck the same way, so it uses no libraries, not even for logging.
  */
 public final class CarrierThreadWatch {
 
@@ -55,8 +53,7 @@ public final class CarrierThreadWatch {
             return;
         }
         carriers.setParallelism(Math.min(4 * busy, MAX_CARRIERS));
-        // Raising the parallelism does not start a carrier thread: the JDK waits until the scheduler's queue is full.
-        // So fill the queue with empty tasks.
+        // setParallelism() alone starts no threads. Submit dummy tasks until a new carrier starts.
         for (int i = 0;
                 i < MAX_WAKEUPS && carriers.getPoolSize() == size && carriers.getMountedVirtualThreadCount() == busy;
                 i++) {

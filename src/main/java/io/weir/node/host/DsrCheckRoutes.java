@@ -13,10 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * Routes health checks in direct server return. A check is sent to the target with the VIP as its destination address,
- * just like a client's packet.
- */
+/** Makes health checks of DSR targets use the VIP as their destination, as client traffic does. */
 public record DsrCheckRoutes(CheckTable table) {
 
     public void put(int localPort, Endpoint target, Listen listen, DirectReturn directReturn) throws IOException {
@@ -33,8 +30,8 @@ public record DsrCheckRoutes(CheckTable table) {
     }
 
     /**
-     * Chooses the health check's source address from the listener's interfaces, so that the data path sees the replies.
-     * Prefers short prefixes, because a /32 or /128 is probably another VIP.
+     * Picks a source address for the health check. It must be on a listening interface, so that the data path sees the
+     * replies. Avoids a /32 or /128, which is probably another VIP.
      */
     private static IpAddress sourceAddress(Listen listen, IpAddress vip) throws IOException {
         List<String> interfaces = listen.interfacesAmong(HostListeners.networks());

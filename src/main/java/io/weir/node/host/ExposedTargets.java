@@ -19,12 +19,10 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Warns if clients can bypass the load balancer and reach any port of a target. This can happen because Weir enables IP
- * forwarding. If the firewall's rules are unreadable, this check stays silent or marks its warning as uncertain.
+ * Warns if IP forwarding lets clients reach the targets directly.
  *
- * @param passes tests whether the firewall lets a packet through
- * @param caveat text that starts the warning if the firewall's rules could not be read
- * @param hasInterface tests whether this host has an interface with a given name
+ * @param passes whether the firewall accepts a packet
+ * @param caveat a prefix for the warning, if the result is uncertain
  */
 record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate<String> hasInterface) {
 
@@ -43,7 +41,7 @@ record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate
         if (firewall.isPresent()) {
             return new ExposedTargets(firewall.get()::passes, "", hasInterface);
         }
-        // Without nft, netlink still reports each chain's policy and whether the chain has rules.
+        // The nft command is unavailable, so get a summary of the chains from netlink.
         try {
             List<NetfilterChains.Chain> chains = NetfilterChains.ofForwardedPackets();
             boolean isOpen = chains.stream().noneMatch(NetfilterChains.Chain::drops);

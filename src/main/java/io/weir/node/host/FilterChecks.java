@@ -117,7 +117,7 @@ public record FilterChecks(Optional<Firewall> firewall, List<IfAddress> addresse
                 .toList();
     }
 
-    /** Warns about a firewall that drops BFD. BGP itself needs no rule, because BIRD connects to the routers. */
+    /** Warns if the firewall drops incoming BFD packets. */
     Optional<Finding> checkBfd(String iif, Family family) {
         FirewallPacket packet = FirewallPacket.input(family, "udp", iif, Optional.of(BFD_PORT));
         return droppedInput("the routers' BFD packets", packet).map(Finding::warning);
@@ -139,8 +139,8 @@ public record FilterChecks(Optional<Firewall> firewall, List<IfAddress> addresse
     }
 
     /**
-     * Returns advice if the firewall would drop a target's replies. Conntrack never sees the client's packets, because
-     * Weir forwards them in BPF. So the firewall sees a TCP reply as "invalid", and a UDP reply as "new".
+     * Returns advice if the firewall would drop a target's replies. Requests bypass conntrack, so replies never count
+     * as "established".
      */
     private Optional<String> droppedReplies(Listen listen, String via, String oif, Endpoint target) {
         Family family = target.address().family();
@@ -154,8 +154,7 @@ public record FilterChecks(Optional<Firewall> firewall, List<IfAddress> addresse
     }
 
     /**
-     * Returns advice if the firewall drops the traffic. A listener for both TCP and UDP counts as blocked only if both
-     * are dropped, because clients often need just one protocol.
+     * Returns advice if the firewall drops every protocol that the listener uses.
      *
      * @param sample builds a test packet for "tcp" or "udp"
      */
@@ -189,8 +188,8 @@ public record FilterChecks(Optional<Firewall> firewall, List<IfAddress> addresse
 
     private String firewalldFix(FirewallPacket packet, String ports) {
         if (packet.oif().isPresent()) {
-            // The packet is a target's reply. Conntrack marks it as invalid, so firewalld drops it even if the port is
-            // open. With :reply-interfaces, the data path forwards the reply before the firewall sees it.
+            // This is a reply from a target, which firewalld drops as invalid. Suggest :reply-interfaces, which
+            // bypasses firewalld.
             return "add " + packet.iif() + " to :reply-interfaces";
         }
         String options = Stream.of(ports.split(","))

@@ -17,10 +17,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * This host's nftables rules, including those that iptables created. Results are conservative: a packet counts as
- * dropped only if no rule could accept it, and as accepted only if no rule could drop it.
- */
+/** Predicts what this host's nftables rules do with a packet. It reports a verdict only when certain. */
 final class Firewall {
 
     private static final List<String> COMMAND = List.of("nft", "--json", "--terse", "list", "ruleset");
@@ -139,7 +136,7 @@ final class Firewall {
                 .allMatch(chain -> isCertain(chain, packet, Outcome.ACCEPTED));
     }
 
-    /** Whether the chain is sure to give the packet this outcome. False if that depends on an unsupported rule. */
+    /** Runs the packet through the chain, and checks for the expected verdict. Returns false when in doubt. */
     private boolean isCertain(BaseChain chain, FirewallPacket packet, Outcome expected) {
         Outcome outcome = new FirewallEvaluator(rules, packet, expected).evaluate(chain.key(), 0);
         return (outcome == Outcome.ENDED ? chain.policy() : outcome) == expected;

@@ -92,12 +92,7 @@ record FirewallEvaluator(Map<String, List<JsonNode>> rules, FirewallPacket packe
         return Optional.empty();
     }
 
-    /**
-     * Applies a firewall rule's verdict. Returns empty to continue with the next rule.
-     *
-     * <p>The caller wants to prove that a packet gets the outcome {@code expected}. A rule that may or may not match
-     * can be skipped if it would give that same outcome. If it would give another, the result is UNSURE.
-     */
+    /** Applies a rule's verdict. Returns empty to continue with the next rule. */
     private Optional<Outcome> applyVerdict(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {
             return Optional.empty();

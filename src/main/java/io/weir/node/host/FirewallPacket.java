@@ -4,14 +4,12 @@ import io.weir.model.IpAddress.Family;
 import java.util.Optional;
 
 /**
- * A sample packet for evaluating nftables rules. Unknown ports are empty. If a rule tests an unknown port or an
- * unsupported field, the result is {@link FirewallMatch#MAYBE}.
+ * An imaginary packet, used to ask what the firewall would do.
  *
  * @param hook "input" or "forward"
- * @param protocol the protocol's name in nftables
  * @param iif the input interface
- * @param oif the output interface; empty for "input"
- * @param state the conntrack state: "new" or "invalid"
+ * @param oif the output interface, if forwarded
+ * @param state the conntrack state
  */
 record FirewallPacket(
         String hook,

@@ -41,10 +41,10 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
     }
 
     /**
-     * Reports the interfaces on which IP forwarding is off. On an attached interface, this makes the node unready. On a
-     * device stacked on top of one, such as a macvlan, it is only a warning, because few packets pass through there.
+     * Checks that IP forwarding is on.
      *
-     * @param families the address families of the targets on other hosts
+     * @param attached the interfaces that Weir runs on. The node is ready only if all of them forward
+     * @param families the IP versions to check
      */
     public List<Outage> outages(Collection<String> attached, Set<Family> families) {
         Map<String, Boolean> failsReadiness = new TreeMap<>();

@@ -35,12 +35,7 @@ public final class HeldVips {
 
     private HeldVips() {}
 
-    /**
-     * Describes each VIP that this host holds, as in "192.0.2.1 on eth0".
-     *
-     * <p>The VIPs are read from the listeners in the BPF maps. This fails for unreadable maps and wildcard listeners.
-     * As a fallback, the result names the VRRP instances for which this host is master.
-     */
+    /** Describes the VIPs that are currently assigned to this host, for use in messages. */
     public static List<String> read(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
         Set<Optional<IpAddress>> listeners = new HashSet<>();
@@ -58,11 +53,10 @@ public final class HeldVips {
     }
 
     /**
-     * Describes the VIPs that this host holds.
+     * Describes the VIPs assigned to this host.
      *
-     * @param roles this host's last reported role in each VRRP instance
-     * @param listeners each listener's VIP (absent for a wildcard); an empty set if the BPF maps are unreadable
-     * @param addresses maps this host's addresses to their interfaces
+     * @param listeners the listeners' VIPs, if known. An empty element is a wildcard listener
+     * @param addresses the interface of each local address
      */
     static List<String> of(
             Map<String, VipRole> roles,

@@ -50,8 +50,8 @@ public final class HostListeners {
     }
 
     /**
-     * Merges the per-VIP copies that {@link #expand} made of a proxy, if the proxy translates between IPv4 and IPv6.
-     * Such a proxy must be seen whole, because its IPv4 VIP can be the NAT source for clients of its IPv6 VIP.
+     * {@link #expand} splits a proxy into one copy per VIP. This joins the copies again where IPv4/IPv6 translation
+     * needs the VIPs together.
      */
     static Stream<Proxy> mergeCrossFamily(Stream<Proxy> expanded) {
         Map<String, List<Proxy>> byName =

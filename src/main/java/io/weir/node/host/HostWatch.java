@@ -27,10 +27,7 @@ public final class HostWatch implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
-    /**
-     * How often to check whether a new target requires attaching to another interface. The delay is harmless: until
-     * Weir attaches there, the egress hook on the client side translates the target's replies.
-     */
+    /** How often to check whether Weir must attach to another interface for a new target. */
     private static final int TARGET_POLL_SECONDS = 1;
 
     /** Interfaces are also polled, because the kernel sends no event when another tool attaches an XDP program. */
@@ -59,9 +56,7 @@ public final class HostWatch implements AutoCloseable {
         this.onReport = onReport;
     }
 
-    /**
-     * Starts watching the host. First reports the routes to the targets, so that the engine knows where replies arrive.
-     */
+    /** Reports the current routes to the targets, then watches for changes. */
     public HostWatch start(Set<Endpoint> targets) {
         try {
             report(targets);
@@ -136,10 +131,8 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Returns the interface on which each target's replies arrive.
-     *
-     * <p>Targets on this host are mapped to "lo", where Weir must handle their replies if it takes over a peer's flows.
-     * That is not needed for loopback addresses such as 127.0.0.1, which no peer can reach.
+     * Returns the interface on which each target's replies arrive. That is "lo" for a local target that peers can also
+     * reach.
      */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));

@@ -42,7 +42,7 @@ public record ListeningAddress(String section, String addressKey, String portKey
         return canBind(port);
     }
 
-    /** Tries to bind a socket. It has SO_REUSEADDR and does not listen, so a real server can still take the port. */
+    /** Tests whether the port can be bound, without blocking a real server from using it. */
     private boolean canBind(int localPort) {
         try (SocketChannel socket = SocketChannel.open()) {
             socket.setOption(StandardSocketOptions.SO_REUSEADDR, true)

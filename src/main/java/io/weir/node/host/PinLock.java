@@ -77,7 +77,7 @@ public record PinLock(Path path, LockFile.HeldLock lock, boolean isAdopted) impl
         }
     }
 
-    /** Hashes the pin path. The hash selects a byte in the lock file, and is part of {@link RuntimeFile} names. */
+    /** Returns a hash that identifies this pin path in locks and file names. */
     public static long pathHash(Path pinPath) {
         return Hashes.crc32(Pins.canonical(pinPath).toString());
     }

@@ -23,8 +23,7 @@ public final class Reachability {
     /** @param socket an unconnected socket, which may be bound to a local address; this method closes it */
     public static Optional<String> connectError(Endpoint target, Socket socket) {
         try (socket) {
-            // Abort the handshake, because MySQL counts a connection without a login as an error. These options delay
-            // the final ACK, and make close() send an RST.
+            // These options abort the handshake, so that servers such as MySQL never see the test connection.
             socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
             socket.setSoLinger(true, 0);
             // Include the zone, without which a link-local address is unreachable.

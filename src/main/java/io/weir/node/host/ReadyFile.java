@@ -13,12 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file that tells the VRRP daemon whether this host is ready to hold the VIPs. It contains {@code ready}, or {@code
- * not-ready} and the reason. The daemon reads it every second with the script {@code weir-ready}, which needs no JVM.
- * The file stays when the Java process exits, because the BPF data path keeps forwarding.
+ * A file that tells the VRRP daemon whether this host can take the VIPs. It contains {@code ready}, or {@code
+ * not-ready} and a reason.
  *
- * <p>To be ready, the host must be out of standby and able to serve clients (for example, IP forwarding must be on).
- * Its data path must be attached to every listening interface and, if newly loaded, must have the peers' connections.
+ * <p>The file is kept on exit, because BPF keeps forwarding.
  */
 public final class ReadyFile implements AutoCloseable {
 
@@ -67,8 +65,8 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     /**
-     * Removes a stale ready file, which would make the host look ready too early. The file is stale if no data path is
-     * attached, so call this before attaching. A run without proxies, as on a new installation, leaves such a file.
+     * Without an attached data path, any ready file is left over from an earlier run, so delete it. Call this before
+     * attaching.
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {

@@ -7,10 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * A file that stores the address hook's last result: which addresses the cloud routes to this host. {@code weir doctor}
- * reads the file. It has a version line, and then one address per line.
- */
+/** A file that lists the addresses routed to this host by the cloud provider, for {@code weir doctor}. */
 public final class RoutedAddresses {
 
     private static final String VERSION = "version 1";

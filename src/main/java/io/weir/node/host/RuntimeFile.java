@@ -9,11 +9,9 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * The files that a node keeps in {@code /run/weir}. Released versions and shell scripts read them, so their names and
- * line formats are fixed.
+ * The files in {@code /run/weir}. Do not change their names or formats: scripts and older versions read them.
  *
- * <p>In the name patterns, {@code %1$} is a hash of the node's BPF pin path ({@link PinLock#pathHash}). {@code %2$} is
- * the pin path with URL-encoded slashes, which shell scripts can compute easily.
+ * <p>In a name, argument 1 is the pin path's hash, and argument 2 is the escaped pin path.
  */
 public enum RuntimeFile {
     /** Whether this host is ready to take the VIPs. World-readable, as keepalived's scripts may run as any user. */

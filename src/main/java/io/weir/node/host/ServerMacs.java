@@ -15,13 +15,10 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Gives the data path the MAC addresses of the remote servers, for direct server return without a tunnel.
+ * Prevents a packet from being load-balanced twice in direct server return.
  *
- * <p>Suppose that hosts A and B each run both Weir and a server. Weir on A forwards a frame to the server on B. The
- * frame is still addressed to the VIP, so Weir on B would balance it again. To prevent this, the data path does not
- * balance frames that come from a server's MAC.
- *
- * <p>The MACs come from the neighbour table, which {@link NextHopWatch} keeps up to date.
+ * <p>If the servers also run Weir, they forward packets to each other. The data path recognizes those packets by their
+ * source MAC address. This class supplies the addresses.
  */
 public final class ServerMacs {
 
@@ -29,7 +26,10 @@ public final class ServerMacs {
 
     private final Consumer<Map<IpAddress, List<byte[]>>> dataplane;
 
-    /** The last known MAC of each server. Failed servers are kept, because they may recover while Weir is stopped. */
+    /**
+     * The last known MAC address of each server. Failed servers are kept, because they may recover while Weir is
+     * stopped.
+     */
     private final Map<IpAddress, byte[]> knownMacs = new HashMap<>();
 
     public ServerMacs(Consumer<Map<IpAddress, List<byte[]>>> dataplane) {

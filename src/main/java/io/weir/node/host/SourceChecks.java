@@ -51,10 +51,7 @@ record SourceChecks(
                 .flatMap(lines -> lines.map(Finding::problem));
     }
 
-    /**
-     * Reports a problem if this host uses the VIP as the source address of its packets to the targets. In direct server
-     * return, each target has the VIP too, so it drops these packets as spoofed.
-     */
+    /** Warns if this host sends to DSR targets from the VIP. The targets own the VIP too, so they drop such packets. */
     private Stream<String> reachedFromVip() {
         return proxy.listen().address().stream()
                 .filter(vip -> proxy.directReturn().isPresent() && isRouteSource(vip))
@@ -74,10 +71,7 @@ record SourceChecks(
                         + ", which is not an address of this host: add it, or remove it from :source-addresses");
     }
 
-    /**
-     * Reports targets behind a router, which direct server return cannot reach without a tunnel. The packets are still
-     * addressed to the VIP, so the router would send them back.
-     */
+    /** Reports DSR targets that are behind a router and therefore need a tunnel. */
     private Stream<String> offLink() {
         boolean isByMac = proxy.directReturn().equals(Optional.of(DirectReturn.BY_MAC));
         Predicate<Endpoint> isBehindRouter = target ->
@@ -166,8 +160,8 @@ record SourceChecks(
     }
 
     /**
-     * Warns if a NAT source address comes from a {@code :source-networks} prefix that overlaps a local subnet. Replies
-     * to the address must go through the router, but targets in that subnet would treat the address as on-link.
+     * Warns if a NAT source network overlaps a local subnet. Targets there would ARP for the address instead of using
+     * the router.
      */
     private Optional<String> overlap(IpAddress address) {
         return host.networks().stream()
@@ -181,8 +175,8 @@ record SourceChecks(
     }
 
     /**
-     * Warns if the replies of a target on this host would bypass the data path, which expects them on "lo". The target
-     * replies to the source NAT address. Unless this host has that address, the replies go to the router instead.
+     * If a target runs on this host, the NAT source address must be on this host too. Otherwise replies would bypass
+     * Weir. Warns about each missing address.
      */
     private Stream<String> repliesLeaveHost() {
         Set<IpAddress.Family> crossed = SourceUses.crossedFamilies(proxy, targets);

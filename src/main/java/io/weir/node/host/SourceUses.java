@@ -52,10 +52,7 @@ public record SourceUses(
         return List.copyOf(uses);
     }
 
-    /**
-     * Returns the NAT source addresses for this target that are currently on an Ethernet interface of this host. Only
-     * VIPs and explicitly configured addresses are considered. A VRRP backup holds none of them.
-     */
+    /** Returns the VIPs and configured addresses that this host can currently use for source NAT to the target. */
     public static List<IpAddress> heldAddresses(Proxy proxy, Settings settings, Endpoint target) {
         HostAddresses host = HostAddresses.read();
         try (RoutesToTargets routes = new RoutesToTargets()) {

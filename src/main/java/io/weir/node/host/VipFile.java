@@ -47,8 +47,7 @@ public final class VipFile {
             return List.of();
         }
         HostAddresses host = HostAddresses.read();
-        // The VRRP master and the backup must compute the same lines. Only the master has the VIPs, which appear as /32
-        // or /128 networks. So ignore all networks of these sizes.
+        // Leave out the VIPs themselves (/32 or /128), so that master and backup write the same file.
         host.networks().removeIf(network -> network.equals(Cidr.of(network.address())));
         return floatingIps(desired, nodes.get())
                 .flatMap(address -> host.linkOf(address).stream().map(link -> Cidr.of(address) + " " + link))

@@ -22,7 +22,7 @@ public interface Probes {
 
     Map<ProxyTarget, HealthProber.Standing> standings();
 
-    /** The peers that check a target instead of this node. */
+    /** The peers that run this target's health check for us. */
     Set<NodeId> checkedBy(ProxyTarget target);
 
     /** Checks a target now, even if peers normally check it. Returns empty if it has no health check. */

@@ -16,20 +16,14 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /**
- * Sorts connection keys ("cursors": client, VIP and protocol) in native memory, to save heap. First add all cursors,
- * and then read them in order with {@link #take}. Not thread-safe.
- *
- * <p>If the capacity is reached, the upper half of the sorted cursors is discarded. To get those cursors, the caller
- * must scan the flow table again.
+ * Sorts connection keys off-heap. Add all keys first, then read them with {@link #take}. When full, it keeps only the
+ * smallest keys. Not thread-safe.
  */
 final class SortedCursors implements AutoCloseable {
 
     /**
-     * The number of cursors in a batch. A batch should fit in a CPU core's cache. It should also exceed malloc's mmap
-     * threshold (128 KiB), so that freed batches go back to the kernel.
-     *
-     * <p>Must be a power of two and at most 2^14, because {@link #sort} packs a cursor's index into the low bits of a
-     * long.
+     * Cursors per batch, chosen to fit in the CPU cache. Keep a batch above 128 KiB, so that malloc returns its memory
+     * to the kernel. {@link #sort} requires a power of two, at most 2^14.
      */
     private static final int RUN_SIZE = 4096;
 
@@ -50,7 +44,7 @@ final class SortedCursors implements AutoCloseable {
     /** The number of cursors in memory, including those that {@link #take} has already returned. */
     private int stored;
 
-    /** Cursors from this value upwards are discarded for lack of room. Empty while all cursors fit. */
+    /** Once memory is full, only cursors below this bound are kept. */
     private Optional<Cursor> upperBound = Optional.empty();
 
     /**
@@ -145,10 +139,7 @@ final class SortedCursors implements AutoCloseable {
         return sorted;
     }
 
-    /**
-     * Returns a 49-bit key that sorts clients approximately. The top bit is set for IPv6, so IPv4 sorts first. The
-     * other 48 bits hold an IPv4 address and port, or the start of an IPv6 address.
-     */
+    /** Shortens a client's address and port to a 49-bit sort key. Different IPv6 clients may get the same key. */
     private static long prefix(Flow.Peer client) {
         IpAddress address = client.address();
         return address.family() == IpAddress.Family.V4

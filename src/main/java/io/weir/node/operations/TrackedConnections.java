@@ -25,10 +25,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Lists, counts and ends the connections in the flow table. Lists and counts omit flows that have timed out.
+ * Lists, counts and ends the connections in the flow table.
  *
- * <p>Lists are sorted and paged. Scanning the table for every page would be too slow, so later pages come from a
- * snapshot of the sorted keys ({@link Listing}), and may miss new connections. Snapshots take up to 250 MB off-heap.
+ * <p>Lists are paged from a snapshot, so they may miss new connections. Snapshots use up to 250 MB off-heap.
  */
 public final class TrackedConnections implements Connections {
 
@@ -39,7 +38,7 @@ public final class TrackedConnections implements Connections {
 
     private static final int GROWTH_FACTOR = 4;
 
-    /** Connections are looked up in batches of this size, so that the keys of a large page do not fill the heap. */
+    /** How many connections to look up at a time. */
     private static final int LOOKUP_BATCH = 1024;
 
     private static final int MAX_CACHED_LISTINGS = 4;
@@ -58,7 +57,7 @@ public final class TrackedConnections implements Connections {
         this(flows, names, READ_AHEAD, CompletableFuture.delayedExecutor(CACHE_TTL.toSeconds(), TimeUnit.SECONDS));
     }
 
-    /** @param evictor an executor that delays each task by the idle timeout; used to evict cached listings */
+    /** @param evictor runs each cache eviction after a delay */
     TrackedConnections(TrackedFlows flows, IndexLookup names, int readAhead, Executor evictor) {
         this.flows = flows;
         this.names = names;
@@ -210,7 +209,7 @@ public final class TrackedConnections implements Connections {
                     buffer.filter(keys -> !keys.isEmpty() || keys.isComplete()).orElseGet(this::scan);
             while (positions.size() < count && !sorted.isEmpty()) {
                 Optional<Cursor> position = Optional.of(sorted.take());
-                // The scan can return a flow twice. Use compareTo(), as equals() is slower without the C2 JIT compiler.
+                // The scan can return a flow twice, so skip repeated keys.
                 if (lastKey.isEmpty() || position.get().compareTo(lastKey.get()) != 0) {
                     positions.add(position.get());
                 }
@@ -221,8 +220,8 @@ public final class TrackedConnections implements Connections {
 
         private SortedCursors scan() {
             close();
-            // If there is no filter, we can save time by reading only the flows' keys. But keys do not show which flows
-            // have expired, so those could fill a small buffer and force another scan. So this needs a large buffer.
+            // Fast path: with no filter, collect every key without decoding its flow. This includes expired flows, so
+            // it needs plenty of room.
             boolean keysOnly = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             buffer = Optional.of(sorted);

@@ -166,7 +166,7 @@ public final class ClusterService implements AutoCloseable {
                 .orElseGet(() -> ReplicationStatus.unshared(unreplicatedFlows.getAsLong()));
     }
 
-    /** Starts comparing this node's flows with the peers' copies. The future does not wait for the result. */
+    /** Starts comparing our flows with the peers' copies, in the background. */
     CompletableFuture<Void> compareFlows() {
         return flows.map(ReplicationThread::compareNow).orElseGet(() -> CompletableFuture.completedFuture(null));
     }
@@ -190,7 +190,7 @@ public final class ClusterService implements AutoCloseable {
         return PeerReadiness.query(membership, settings.bindAddress());
     }
 
-    /** Sets a callback, which must not block. While it returns true, peers learn that this node cannot take a VIP. */
+    /** @param isOut returns true while this node cannot take a VIP; must not block */
     public void setOutOfService(BooleanSupplier isOut) {
         outOfService = isOut;
     }
@@ -245,8 +245,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Waits for a change of proxies or targets, then asks the peers to resend their flows. Before the change, this node
-     * may have dropped flows because it did not know their proxy or target.
+     * This node discards a peer's flow if its proxy or target is unknown. So wait for a configuration change, then
+     * request the flows again.
      */
     private void awaitConfiguration(Engine engine, ReplicationThread replication, ReplicaTargets targets)
             throws InterruptedException {
@@ -286,7 +286,7 @@ public final class ClusterService implements AutoCloseable {
         if (membership.peers().isEmpty()) {
             return Optional.empty();
         }
-        // Check twice: orphans.blocker() may resync with the peers, which can reveal more missing connections.
+        // missingConnections() runs twice on purpose: the call in between can change its result.
         return missingConnections().or(orphans::blocker).or(this::missingConnections);
     }
 
@@ -306,7 +306,7 @@ public final class ClusterService implements AutoCloseable {
         if (holder.isPresent()) {
             initialSync.extendForOrphans();
         } else {
-            // No orphaned connections are left, but a peer may have taken some over just now. Resync to get those.
+            // A peer may have just taken over a dead node's connections, so sync again.
             flows.ifPresent(thread -> thread.compareNow().join());
         }
         return holder.map(peer ->
@@ -339,8 +339,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Divides the NAT source ports among the nodes, in node id order, when a node joins. A node's failure causes no new
-     * division, because its ports may still be in use by connections that the other nodes do not know about.
+     * Redivides the NAT source ports when a node joins. Not called when a node fails, because its ports may still be in
+     * use.
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.liveNodes());

@@ -26,8 +26,7 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
             case FlowEvent.Closed closed -> {
                 Duration idle = Duration.ZERO;
                 CloseFlags flags = CloseFlags.NONE;
-                // Weir has reset this connection. Send the idle time, so that peers can tell whether idleness was the
-                // cause. If it was, a peer that still sees the connection's traffic keeps the connection.
+                // Include the idle time, so that peers can recognize a mistaken idle timeout.
                 if (raw.change() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP) {
                     idle = end.idle();
                     flags = new CloseFlags(CloseFlags.DELETED);

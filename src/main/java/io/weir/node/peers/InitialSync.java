@@ -9,10 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a starting node wait for its peers' state and connections before it first takes a VIP. A node that is excluded
- * from the cluster waits indefinitely. Any other node gives up after {@link #STALL_TIMEOUT} without progress.
- *
- * <p>Limitation: older Weir versions do not report progress, so a long transfer from such a peer looks stalled.
+ * Tracks a node's first synchronization with its peers. The node is not ready until the transfer finishes, or shows no
+ * progress for {@link #STALL_TIMEOUT}. A node that is excluded from the cluster waits indefinitely.
  */
 public final class InitialSync {
 
@@ -20,10 +18,7 @@ public final class InitialSync {
 
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 
-    /**
-     * How long to wait for the peers to take over an absent node's connections. The takeover has two rounds, the second
-     * for connections that nobody took in the first. Each round can be delayed by {@link Replication#LEAVE_GRACE}.
-     */
+    /** The longer timeout that applies while some connections have no owner. It allows for two takeover attempts. */
     private static final Duration ORPHAN_TIMEOUT =
             Replication.LEAVE_GRACE.multipliedBy(2).plus(STALL_TIMEOUT);
 
@@ -40,11 +35,12 @@ public final class InitialSync {
     private volatile Duration timeout = STALL_TIMEOUT;
 
     /**
-     * @param resumed whether the BPF maps already hold the peers' connections, from an earlier Weir process
-     * @param nanoClock a monotonic clock
-     * @param exclusion why the node is excluded from the cluster; empty if it is not
-     * @param missing describes the peer state that is missing; empty if nothing is missing
-     * @param progress a counter that starts at zero and rises while connections arrive from peers
+     * Starts waiting for the peers' state.
+     *
+     * @param resumed true if that state survived a restart
+     * @param exclusion returns why this node cannot join, if it cannot
+     * @param missing returns what has not arrived yet
+     * @param progress a counter that rises as data arrives
      */
     InitialSync(
             boolean resumed,
@@ -59,7 +55,7 @@ public final class InitialSync {
         this.progress = progress;
     }
 
-    /** Lets this node wait longer for its initial sync, while peers take over an absent node's connections. */
+    /** Extends the timeout, so that peers can take over a dead node's connections. */
     void extendForOrphans() {
         timeout = ORPHAN_TIMEOUT;
     }

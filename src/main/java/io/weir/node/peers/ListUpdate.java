@@ -20,25 +20,22 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The result of rereading this node's allow and deny list files. The cluster's copy of a list stays in use if the file
- * is missing, or if another node has loaded the list since the file last changed.
+ * The result of rereading the access list files.
  *
  * @param changed the new content of each changed file
- * @param warnings warnings about ignored files. A missing file causes no warning if its list came from another node
+ * @param warnings explanations of why files were ignored
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> warnings) {
 
-    /** An update that changes nothing. It is used to save the current access lists for a later rollback. */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**
-     * Rereads this node's allow and deny list files, and finds the lists that have changed. Skips a file if the cluster
-     * already uses a newer copy from another node.
+     * Rereads the allow and deny lists, and returns the changes. Skips a file if a peer has loaded a newer version.
      *
-     * @param text the cluster's running configuration; it records when and by which node each list was loaded
-     * @param directory the only directory from which files may be read
-     * @param self the name of this node
-     * @throws ConfigException if a file is unreadable or invalid. Skipped files cause no error
+     * @param text the running configuration
+     * @param directory files outside it are ignored
+     * @param self this node's name
+     * @throws ConfigException if a file is unreadable or invalid
      */
     static ListUpdate read(String text, Map<Path, Prefixes> active, Optional<Path> directory, String self) {
         Map<Path, StoredList> stored = StoredList.extract(text, "");

@@ -14,11 +14,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Finds peers that get different targets than this node from an SRV name or a target file. Times are in milliseconds.
- *
- * <p>Nodes refresh their target lists at different times, so comparing only the current lists would raise false alarms.
- * Instead, this class keeps each node's lists from the last two refresh intervals. It reports a peer only if that peer
- * and this node have no list in common.
+ * Finds peers that discover different targets than this node. Nodes refresh at different times, so brief differences
+ * are ignored. Times are in milliseconds.
  */
 final class ListingComparison {
 

@@ -8,10 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Keeps a starting node from reporting ready while some connections still belong to a node that is gone. Only the owner
- * of a connection replicates it, so the starting node cannot receive those until a peer takes them over.
- *
- * <p>The peers are polled in the background. Not thread-safe.
+ * An orphan is a connection whose node is gone. Nobody replicates orphans, so a starting node polls its peers until
+ * none are left. Not thread-safe.
  */
 final class OrphanWait {
 

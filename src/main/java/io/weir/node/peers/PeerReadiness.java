@@ -44,7 +44,7 @@ record PeerReadiness(Map<NodeId, Readiness> byPeer) {
                 .findFirst();
     }
 
-    /** Finds a peer that holds the connections of a dead or restarting node; see {@link OrphanWait}. */
+    /** Returns a peer that still has copies of a failed node's connections. */
     Optional<NodeId> holderOfOrphans(NodeId self, ReplicationStatus flows) {
         Set<Integer> known = new HashSet<>(Set.of(Readiness.nameHash(self)));
         flows.peers().forEach((peer, link) -> {

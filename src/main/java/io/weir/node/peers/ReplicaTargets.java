@@ -20,30 +20,20 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * Prepares for a failover by adding the targets of the peers' TCP connections to this node's BPF target map.
- * This node can take over a connection only if its target is in that map. A target may be missing because this
- * node has removed it, or has not discovered it yet. UDP flows are skipped, as they can move to another target.
+ * Adds the targets of the peers' TCP connections to this node's BPF map. Without its target, a connection would hang
+ * after a failover.
  *
- * <p>In the following cases a missing target is not added, and its connections hang after a failover:
- * <ul>
- * <li>The connection's proxy is not configured on this node.
- * <li>The proxy has {@code :on-unhealthy :reset}.
- * <li>The target has a loopback or link-local address.
- * <li>The map is nearly full (15,359 targets).
- * </ul>
+ * <p>Some targets cannot be added. {@code weir standby} checks for that.
  *
- * <p>The metric {@code lb_unprotected_connections} misses these cases, but {@code weir standby} checks for them.
- *
- * @param withReplicas filters a set of targets, keeping those that have replicated connections
+ * @param withReplicas selects the targets that peers still use
  */
 record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> withReplicas) {
 
     /**
-     * Asks the engine to add the targets of these replicated flows to the BPF target map, ready for a failover.
+     * Tells the engine which targets the peers are using.
      *
-     * <p>This node's service discovery may not have found such a target yet. If we added the target, a proxy with
-     * {@code :on-unhealthy :reset} would treat it as failed and reset its flows. So those proxies are skipped. At
-     * worst, their flows stall until the target is discovered.
+     * <p>A target that this node has not discovered yet looks unhealthy. So we leave out proxies that reset connections
+     * to unhealthy targets.
      */
     void onReplicasStored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();

@@ -128,7 +128,7 @@ final class RevisionRunner implements Runner {
         return ListUpdate.read(running.map(Revision::text).orElse(""), StoredList.usedBy(active()), listDir, nodeName);
     }
 
-    /** Applies new node-specific settings, and keeps the proxies and shared settings of the running revision. */
+    /** Changes this node's own settings. The cluster-wide configuration stays as it is. */
     void applyLocal(Desired local) {
         engine.replace(withRevision(local));
     }
@@ -139,10 +139,9 @@ final class RevisionRunner implements Runner {
     }
 
     /**
-     * Embeds the allow and deny lists in a configuration text. Looks for each list in this order: in the text itself,
-     * in the newest revision, and in the list's file.
+     * Parses a configuration and embeds its access lists in the text.
      *
-     * @throws ConfigException with all errors in the text
+     * @throws ConfigException if the text is invalid
      */
     Built build(String text, String name, Optional<Revision> head) {
         Map<Path, StoredList> byFile =
@@ -155,7 +154,7 @@ final class RevisionRunner implements Runner {
         return new Built(StoredList.embed(SharedText.of(StoredList.strip(text)), usedLists(desired, byFile)), desired);
     }
 
-    /** Decodes an access list, and throws if it is corrupt. The config parser does not decode every list. */
+    /** Throws if the access list is corrupt. */
     private static void requireIntact(StoredList list, String name) {
         try {
             var _ = list.prefixes();

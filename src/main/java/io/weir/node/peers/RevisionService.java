@@ -217,7 +217,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         });
     }
 
-    /** @param resolvesFork whether the request chooses between conflicting revisions after a network partition */
+    /** @param resolvesFork true if this request settles a configuration conflict between nodes */
     private record Request(String text, Desired desired, String note, int confirmSeconds, boolean resolvesFork) {}
 
     private Result propose(boolean isDryRun, Supplier<Request> requestSupplier) {
@@ -291,10 +291,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         return new Result(message, revision.parent(), changes, effects, true);
     }
 
-    /**
-     * Handles a configuration revision that failed: restores the previous revision on all nodes, and then throws. If
-     * the previous revision was originally applied with {@code --confirm}, the operator must confirm it again.
-     */
+    /** Rolls all nodes back to the previous revision. Always throws, to report the original failure. */
     private void revert(Header failed, Header parent, String failures) {
         try {
             Author.as(AUTO_ROLLBACK_AUTHOR, () -> rollback(Optional.of(parent.id()), false, parent.confirmSeconds()));

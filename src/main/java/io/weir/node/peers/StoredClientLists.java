@@ -15,11 +15,7 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A fallback copy of the allow and deny lists, in the format of {@link StoredList}. A restarting node needs this file
- * if it cannot get the lists from the saved cluster configuration. That happens if {@code :revisions} is off, or if an
- * older Weir version saved the configuration.
- */
+/** A copy of the access lists on disk, used as a fallback at startup. */
 public record StoredClientLists(Path file) {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoredClientLists.class);

@@ -34,11 +34,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The stored version ("revision") of the configuration that a node starts with, if {@code :revisions} is enabled.
+ * The configuration history on disk, and the revision chosen for startup.
  *
- * @param listDir the configuration file's directory, where :allow and :deny files are looked up
- * @param revision the revision to start with; empty if none is stored and the configuration file has no proxies
- * @param optionalHosts the host names that may fail to resolve without preventing startup
+ * @param listDir where to find :allow and :deny files
+ * @param optionalHosts host names that need not resolve
  */
 public record StoredRevisions(
         RevisionFiles files,
@@ -60,7 +59,7 @@ public record StoredRevisions(
                 !PinLock.isEmpty(pinPath));
     }
 
-    /** Whether the node has ever stored a revision. If so, the proxies in its configuration file are ignored. */
+    /** Whether this node has ever stored a configuration revision. */
     public static boolean exist(Path pinPath) {
         return Files.isDirectory(directory(pinPath))
                 || !runRecord(pinPath).files().isEmpty();
@@ -105,8 +104,8 @@ public record StoredRevisions(
             }
             Revision plain = firstRevision(local, file);
             Desired desired = read(plain, local.settings(), listDir, Map.of());
-            // Embed the allow and deny lists. A list normally names the node that read its file. Omit that name here,
-            // because each node builds this first revision by itself, and the results must be identical.
+            // Embed the allow and deny lists. Leave out this node's name, so that every node builds an identical
+            // revision.
             List<StoredList> stored = StoredList.usedBy(desired).values().stream()
                     .map(StoredList::of)
                     .toList();
@@ -122,10 +121,7 @@ public record StoredRevisions(
         }
     }
 
-    /**
-     * Throws if the revision that the node last ran is missing or damaged. The node would otherwise start with an
-     * outdated configuration. If the last revision was not recorded, the newest revision file is checked instead.
-     */
+    /** Refuses to start if the latest configuration is lost, rather than silently run an older one. */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> initial, Path directory, RunRecord record) {
         int number = initial.map(Header::number).orElse(0);
         List<Path> damaged = files.unreadableAfter(number);

@@ -1,5 +1,2 @@
-/**
- * Connects a node to its cluster: membership, shared target state, flow replication and configuration revisions.
- * Reports when the node has received its peers' state. The protocols are in {@code cluster} and {@code flow}.
- */
+/** The glue that shares a node's target states, flows and configuration with its peers. */
 package io.weir.node.peers;

@@ -22,9 +22,8 @@ import java.util.TreeMap;
 import java.util.function.IntPredicate;
 
 /**
- * Detects traffic for a VIP that passes through this node although another node has the VIP. This happens after a split
- * brain, when neighbours keep the MAC address of the former master. The traffic is still served, but would stop if this
- * node were switched off.
+ * Warns if a VIP has moved to another node but its traffic still arrives here. Shutting down this node would then cause
+ * an outage.
  */
 public final class BackupTraffic {
 
@@ -68,9 +67,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs that other nodes hold, keyed by proxy number. Their traffic should not reach this node.
-     *
-     * <p>Exception: on a VRRP master, off-link VIPs are omitted, because routers may send their traffic to any master.
+     * Returns the VIPs whose traffic should go to another node, keyed by proxy number. A VRRP master omits off-link
+     * VIPs, because routers may send those to any master.
      */
     static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =
@@ -89,12 +87,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs for which this node has forwarded traffic since the last poll, although other nodes hold them.
-     *
-     * <p>Packets are counted per target, not per VIP, so a VIP's traffic is inferred from its targets. To avoid false
-     * alarms, this ignores targets that also serve this node's own VIPs, and replies from targets on this host.
-     *
-     * @param foreign the VIPs that other nodes hold, by proxy number
+     * Returns the VIPs in {@code foreign} that have had traffic since the last poll. This is an estimate, because
+     * packets are counted per target.
      */
     private Set<IpAddress> vipsWithTraffic(Map<Integer, IpAddress> foreign, IntPredicate isLocal) {
         Map<Place, Connections> connections = counts.connections();

@@ -28,11 +28,10 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Searches the {@link FailureLog} for proxies whose targets refuse or ignore all TCP connections. Health checks can
- * miss that fault, because their source address differs from that of real traffic. Not thread-safe.
+ * Finds proxies whose TCP connections all fail. Health checks can miss this, because they use a different source
+ * address. Not thread-safe.
  *
- * <p>UDP is ignored. Weir never counts a short UDP exchange as a success, so a working proxy could look broken. The BPF
- * counters cannot replace the log, because they lack a failure's protocol and start time.
+ * <p>UDP is ignored, because a short UDP exchange never counts as a success.
  */
 public final class FailingProxies {
 
@@ -47,7 +46,7 @@ public final class FailingProxies {
     /** How long a failed connection counts toward an alert, from the time when the failure is detected. */
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
 
-    /** Reading BPF counters is slow. So after reading N counters, wait N times this long before reading again. */
+    /** Reading BPF counters is slow, so each counter delays the next poll by this much. */
     private static final Duration PAUSE_PER_COUNTER = Duration.ofNanos(500_000);
 
     private final DataPathCounts counts;
@@ -59,9 +58,11 @@ public final class FailingProxies {
     private Duration pause = Duration.ZERO;
 
     /**
-     * @param opened the total number of a proxy's successful connections
-     * @param since failures before this time are ignored, because they preceded a success or a failover
-     * @param reportFrom the end of the grace period after the last success; no alert is raised before then
+     * A proxy's alert state.
+     *
+     * @param opened the number of successful connections
+     * @param since only failures after this time count
+     * @param reportFrom the earliest time for an alert
      */
     private record Baseline(long opened, Instant since, Instant reportFrom) {}
 
@@ -118,10 +119,7 @@ public final class FailingProxies {
         pause = PAUSE_PER_COUNTER.multipliedBy(connections.size());
     }
 
-    /**
-     * Clears a proxy's failures when its VIP leaves this host, because no successful connection can arrive to clear
-     * them. This method watches the host's addresses rather than the VRRP role, which may be unknown.
-     */
+    /** Clears a proxy's failures when its VIP leaves this host. */
     private void forgetFailuresOfLostVips(List<ProxyStatus> proxies, HostAddresses host, Instant now) {
         List<IpAddress> lost =
                 addresses.stream().filter(address -> !host.has(address)).toList();
@@ -138,15 +136,13 @@ public final class FailingProxies {
 
     private boolean isFailing(ProxyStatus status, List<FailedConnection> recent) {
         Baseline baseline = byProxy.get(status.number());
-        // Do not report the proxy if a recent handshake was INCOMPLETE (the client never sent its ACK). The target did
-        // answer, so the cause may be a spoofed SYN flood.
+        // Raise no alarm if clients leave handshakes incomplete. That suggests a SYN flood, not a broken target.
         if (baseline == null
                 || readAt.isBefore(baseline.reportFrom())
                 || recent.stream().anyMatch(failed -> failed.failure() == Failure.INCOMPLETE)) {
             return false;
         }
-        // Ignore refused connections if the proxy listens on several ports, as for passive FTP. The targets normally
-        // have some of those ports closed, so a port scan would cause refusals.
+        // With a port range, some target ports are usually closed, so refusals are normal.
         boolean countsRefusals = !status.proxy().listen().hasPorts();
         long failures = recent.stream()
                 .filter(failed -> failed.time().isAfter(baseline.since()))

@@ -43,8 +43,8 @@ public final class ForwardingOff {
     }
 
     /**
-     * Returns a message if disabled IP forwarding breaks all proxies; the node then gives up its VIPs. If some proxies
-     * still work, the node keeps the VIPs, because the peer may have the same problem.
+     * Returns an error if no proxy can work because IP forwarding is off. A partial failure is no reason to fail over,
+     * because the peer may have it too.
      */
     public Optional<String> totalFailure() {
         return totalFailure;

@@ -48,9 +48,8 @@ public final class MissingVips {
     private boolean areRolesStale;
 
     /**
-     * This host's state when it last held a VIP. Used to distinguish an accidental loss of the VIP from a failover.
-     *
-     * @param masters one string per VRRP instance that was master here: when it became master, then the instance's name
+     * Records which interface had a VIP, and which VRRP instances were master at the time. This helps to tell a lost
+     * VIP from a normal failover.
      */
     private record Assignment(String interfaceName, Set<String> masters) {}
 

@@ -1,5 +1,2 @@
-/**
- * Finds the problems of a running node, and keeps the list that the status, readiness, log and metrics show. Reads the
- * engine's snapshots, the counters and the host, and changes none of them.
- */
+/** Detects and lists the problems of a running node. */
 package io.weir.node.problems;

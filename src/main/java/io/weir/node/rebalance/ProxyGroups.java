@@ -39,10 +39,10 @@ final class ProxyGroups {
     private static final Comparator<Flow> BY_IDLE_TIME =
             Comparator.comparing(Flow::idle).thenComparing(Flow::age);
 
-    /** The pools to rebalance. Groups with the same targets and effective weights (the map's key) share one pool. */
+    /** One pool for each distinct set of targets and weights. */
     final Map<Map<Endpoint, Integer>, TargetPool> pools = new LinkedHashMap<>();
 
-    /** The groups with session persistence. They are skipped, because a client would reconnect to the same target. */
+    /** The groups that cannot be rebalanced because they use session persistence. */
     final List<GroupName> persistent = new ArrayList<>();
 
     private final ProxyStatus status;

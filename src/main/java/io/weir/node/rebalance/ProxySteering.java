@@ -16,10 +16,7 @@ import java.util.stream.Collectors;
 /** Steers a proxy's new connections to the targets that have fewer connections than their weight calls for. */
 record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolean isLeastConnections) {
 
-    /**
-     * The timeout for restoring a proxy's normal weights. Their Maglev table may have to wait for space in the BPF map,
-     * because freed space can be reused only after 2 s. The timeout must be longer than that wait.
-     */
+    /** How long {@link #remove} keeps trying. It may have to wait 2 s for free space in a BPF map. */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
 
     /**
@@ -37,7 +34,7 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
     Optional<String> remove() {
         long deadline = engine.now() + REMOVAL_TIMEOUT.toMillis();
         Optional<String> error = install(Steering.NONE);
-        // Loop only until the engine has accepted the weights. The engine itself retries any failed BPF map write.
+        // Retry until the engine accepts the change.
         while (!current().equals(Steering.NONE) && !engine.isClosed() && awaitEngine(deadline)) {
             error = install(Steering.NONE);
         }

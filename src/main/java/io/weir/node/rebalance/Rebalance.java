@@ -23,9 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Evens out a proxy's connections over its targets. Each step resets some connections of the overloaded targets.
- * Temporary weights steer the reconnecting clients to the underloaded targets, or most would return to an overloaded
- * one. The maximum number of resets per target is fixed when the rebalance starts.
+ * Evens out a proxy's connections across its targets. It resets connections to overloaded targets, and temporarily
+ * changes the weights so that the clients reconnect elsewhere.
  */
 final class Rebalance implements RunningRebalance {
 
@@ -114,8 +113,7 @@ final class Rebalance implements RunningRebalance {
         if (error.isPresent()) {
             return stop("new connections cannot be steered: " + error.get());
         }
-        // Reset at most half of the excess connections per step. This lets us see where the clients reconnect, and
-        // correct the weights before the next step.
+        // Reset at most half of the excess connections, so that the next step can correct any error.
         List<String> clients =
                 resetLongestIdle(Imbalance.capTotal(surplus, Math.min((int) tokens, Math.ceilDiv(remaining, 2))));
         if (!clients.isEmpty()) {

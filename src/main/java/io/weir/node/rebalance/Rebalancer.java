@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 /** Decides whether a proxy can be rebalanced, and allows one {@link Rebalance} per proxy at a time. Thread-safe. */
 public final class Rebalancer implements Rebalances, AutoCloseable {
 
-    /** A change in any of these values stops a running rebalance, because traffic may move between nodes. */
+    /** This node's role in the cluster. A rebalance stops if the role changes. */
     public record NodeRole(Map<String, VipRole> vips, boolean isStandby, int members) {
 
         boolean isPassive() {

@@ -31,7 +31,7 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
         if (current.isEmpty() || !state.desired().equals(Optional.of(groups.configuration()))) {
             return Optional.of("the configuration has changed");
         }
-        // If every target fails, Weir keeps using them all. hasSameTargets() misses that; temporaryWeight() detects it.
+        // The second check covers the case where all targets fail at once.
         if (!current.get().hasSameTargets(groups)
                 || current.get().temporaryWeight().isPresent()) {
             return Optional.of("a target has failed, or was drained, added or removed");
@@ -42,11 +42,8 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
     }
 
     /**
-     * Returns a reason to stop if the rebalance is moving clients to a failing target. Reads the counters of failed
-     * connections, because health checks may be slow or disabled.
-     *
-     * <p>These counters have two limits. An unanswered SYN can take {@code :syn-timeout-sec} to show up. In direct
-     * server return, failed handshakes do not show up at all, because Weir never sees the target's replies.
+     * Returns a reason to stop if clients are being moved to a failing target. Looks at failed connections, because
+     * health checks may be slow or disabled. An unanswered SYN can take {@code :syn-timeout-sec} to show up.
      */
     private Optional<String> newFailure() {
         Map<Place, Endpoint> preferred = new HashMap<>();
@@ -66,7 +63,7 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
     private boolean isCausedByTarget(Failure failure) {
         return switch (failure) {
             case REFUSED, NO_TARGET, NO_PORT -> true;
-            // Do not blame a DSR target. Its replies bypass Weir, so even a port scan's SYNs look unanswered.
+            // In DSR, replies bypass Weir, so we cannot tell whether the target answered.
             case UNANSWERED -> groups.proxy().option(ProxyOption.MODE) != Mode.DSR;
             case LIMITED -> groups.settings().control().rateLimits().perTarget().isPresent();
             case INCOMPLETE, DENIED -> false;

@@ -13,10 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * The targets of one lookup table, and their connection counts during a rebalance. IPv4 and IPv6 have separate pools.
- * Routes share a pool if they have the same targets and weights.
- */
+/** A set of targets that are rebalanced together, with their connection counts. */
 final class TargetPool {
 
     /** One target of a pool. {@code index} is its index in the data path. */
@@ -90,8 +87,7 @@ final class TargetPool {
                 .filter(i -> steering[i] > 0)
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
-        // New weights force a rebuild of the Maglev table, so keep the old weights while the same targets are
-        // underloaded. Their deficits all shrink by the same factor, so the ratio of the weights stays correct.
+        // Update the weights only if the set of targets has changed, because each update rebuilds the Maglev table.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

@@ -20,7 +20,7 @@ import java.util.function.UnaryOperator;
  */
 public record ConfigSource(Path file, boolean statistics, UnaryOperator<Proposal> merger) {
 
-    /** The configuration for a reload. If {@code installer} is present, the reload must use it to apply the change. */
+    /** A configuration to load, with an optional custom way to install it. */
     public record Proposal(ConfigFile file, Desired desired, Optional<Consumer<Desired>> installer) {
 
         /** Throws a {@link ConfigException} if there are errors. Each error's key is a path in the configuration. */

@@ -57,8 +57,8 @@ public final class ConfigWatch implements AutoCloseable {
     }
 
     /**
-     * Returns each directory entry that the kernel visits to resolve the file's path, following symlinks
-     * (path_resolution(7)). The path can lead to another file only if one of these entries changes.
+     * Lists the directories and symlinks that lead to the file. Changing any of them can replace the file, so all must
+     * be watched.
      */
     private Set<DirectoryEntry> resolvePath() {
         Set<DirectoryEntry> entries = new HashSet<>();
@@ -108,10 +108,7 @@ public final class ConfigWatch implements AutoCloseable {
         }
     }
 
-    /**
-     * Runs the callback if the file has new content. Ignores a missing file, because a rename may be under way. Returns
-     * false if the file changed during the read.
-     */
+    /** Calls {@code onChange} if the file has new content. Returns false if the file must be read again. */
     private boolean checkContent() {
         Optional<ByteBuffer> current = content();
         if (changes.hasMore()) {

@@ -18,16 +18,14 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A node's configuration file as it is read at startup. If the file of an allow or deny list is missing, invalid or
- * empty, the list keeps its previous content, so that the node still starts and still filters clients.
- *
- * @param listWarnings a warning for each list that keeps its previous content
+ * The configuration file as read at startup. An unusable access list falls back to its last good content, with a
+ * warning.
  */
 public record NodeFile(ConfigFile content, List<String> listWarnings) {
 
     /**
-     * Reads the configuration file and its proxies' allow and deny lists. A node that has a stored configuration
-     * revision does not use the file's proxies, so for such a node, errors in the lists are ignored.
+     * Reads the configuration file and the access lists that it refers to. A broken list is an error only if the node
+     * would use it.
      *
      * @throws ConfigException with all errors in the file
      */

@@ -23,11 +23,9 @@ public final class ReloadForecast {
     private ReloadForecast() {}
 
     /**
-     * Predicts which edits in this file the running node would refuse to reload. Returns an empty list if no node is
-     * found or an error occurs.
+     * Predicts which edits in this file a reload would refuse. Returns an empty list if it cannot tell.
      *
-     * @param isReplacement false to look only for a node that was started with this file. True if the file is a draft
-     *     for the node that has the same {@code :pin-path}
+     * @param isReplacement true to find the running node by its {@code :pin-path}, false to find it by this file's name
      */
     public static List<String> refusals(Path file, boolean isReplacement) {
         try {

@@ -81,10 +81,7 @@ public final class ReloadRecord {
         return record.resolveSibling(record.getFileName() + ".edn");
     }
 
-    /**
-     * Saves a copy of the node's configuration file, so that later edits can be detected. This is needed only with
-     * {@code :revisions}, where the running configuration comes from the cluster and may differ from the file.
-     */
+    /** Saves a copy of the configuration file, to detect later edits. */
     public void recordNodeFile(Desired content) {
         if (content.settings().revisions()) {
             write(nodeFile(file), List.of(ConfigText.compact(content)));

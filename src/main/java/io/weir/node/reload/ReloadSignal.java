@@ -15,10 +15,7 @@ public final class ReloadSignal {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long POLL_MS = 10;
 
-    /**
-     * Detects in /proc/PID/status that a process ignores SIGHUP (bit 0 of SigIgn). A JVM that inherits this setting, as
-     * under nohup, cannot handle the signal.
-     */
+    /** Matches /proc/PID/status if the process ignores SIGHUP, as under nohup. SIGHUP is bit 0 of the hex mask. */
     private static final Pattern IGNORES_SIGHUP = Pattern.compile("SigIgn:.*[13579bdf]");
 
     private static final Pattern STOPPED = Pattern.compile("State:\\s+T .*");

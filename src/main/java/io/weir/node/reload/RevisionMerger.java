@@ -22,9 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Merges a node's configuration file with the current revision (the cluster-wide configuration). If revisions are
- * enabled, a reload takes only the node-specific settings and the allow and deny lists from the file. Everything else
- * comes from the revision.
+ * Merges a node's configuration file with the cluster's configuration. The file supplies only local settings and access
+ * lists.
  */
 public final class RevisionMerger implements UnaryOperator<Proposal> {
 
@@ -32,7 +31,7 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
 
     private static final int MAX_ATTEMPTS = 4;
 
-    /** A reload attempt that is refused faster than this probably collided with another reload, so it is retried. */
+    /** A reload that is refused within this time is retried. It probably collided with another reload. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -75,10 +74,7 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
         lists.warnings().forEach(LOG::warn);
     }
 
-    /**
-     * Whether the operator has edited the cluster-wide part of the file. That part counts as unedited if it matches the
-     * file's previous version ({@code previous}), the running configuration ({@code running}) or an empty one.
-     */
+    /** Whether the operator has edited cluster-wide settings in the file. */
     static boolean hasSharedEdits(Desired file, Desired previous, Desired running) {
         return Stream.of(previous, running, new Desired(List.of(), Settings.DEFAULT))
                 .noneMatch(other -> SharedText.isSame(file, other));
@@ -88,8 +84,8 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long startNanos = System.nanoTime();
             try {
-                // A revision from an older Weir version lacks the allow and deny lists, so a rollback could not restore
-                // them. The first call changes no list, but saves the current lists in a revision.
+                // First save the current lists, so that a rollback can restore them. Older Weir versions did not save
+                // them.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

@@ -29,7 +29,7 @@ public record RunningConfig(Desired desired, boolean showsSecrets) {
     }
 
     public List<Change> changesTo(Desired next) {
-        // The admin API hides command arguments from read-only callers. Do not report hidden arguments as changed.
+        // The running configuration may have redacted command arguments. Do not count that as a change.
         Map<String, List<String>> commands = new LinkedHashMap<>(next.settings().commands());
         commands.replaceAll((name, argv) -> {
             List<String> hidden = Secrets.withoutArguments(argv);

@@ -37,11 +37,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Guesses each target's state after an upgrade from a Weir version that wrote no state file.
- *
- * <p>A target in the old Maglev tables was getting traffic, so it is assumed healthy. Any other target was excluded for
- * an unknown reason, and gets one health check. If the check fails, the target is marked unhealthy. If it passes, the
- * reason was a drain, a health override or a circuit breaker. Weir cannot tell which, and assumes a drain.
+ * Older Weir versions wrote no state file, so this class infers target states from their Maglev tables. For example, a
+ * healthy target that is missing from the tables was probably drained.
  */
 record InheritedWeights(Image image, Desired desired, StoredState state, long now) {
 
@@ -82,8 +79,8 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
     }
 
     /**
-     * Infers health from the previous process's Maglev tables. A target that has slots there is marked healthy. For any
-     * other target, returns a check to run, unless a known drain, override or circuit breaker explains its absence.
+     * Finds the targets that got no traffic before the upgrade and need a health check. As a side effect, marks the
+     * targets that did get traffic as healthy.
      */
     private Map<ProxyTarget, Probe> targetsWithoutSlots(Function<String, List<IpAddress>> addresses) {
         Observed names = Observed.EMPTY.withNames(desired.proxies().stream()
@@ -120,9 +117,8 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
     }
 
     /**
-     * Returns the targets that have slots in any Maglev table of a proxy; empty if the proxy is not in the pinned maps.
-     *
-     * @param indices a cache of the targets in each Maglev table, because proxies may share tables
+     * Finds the targets that currently get this proxy's new connections, according to the BPF maps. Empty for an
+     * unknown proxy.
      */
     private Optional<Set<Endpoint>> targetsWithSlots(Proxy proxy, Map<Image.Slice, BitSet> indices) {
         Set<Integer> proxyNumbers = new HashSet<>();

@@ -41,9 +41,8 @@ final class StateFile {
         }
 
         /**
-         * Whether a state file with this header is ours. Another load balancer may have left its file behind after
-         * {@code weir detach}, so the header must name our configuration file. This check is skipped after a reboot,
-         * and when this process has taken over a pinned data path.
+         * Whether this node should restore a state file with this header. Another load balancer may have left the file
+         * behind.
          */
         boolean matches(List<String> header) {
             boolean isRebooted = !header.getFirst().equals(lines().getFirst());

@@ -8,13 +8,11 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The state files that {@code weir setup --undo} may delete, so that they cannot override the restored setup. Some may
- * not exist. The node-id file is kept: if the id changed, peers would report the old id as a dead node.
+ * The state files that {@code weir setup --undo} may delete. The node id is kept, or peers would report a dead node.
  *
- * @param revisions the stored configuration revisions, preceded by the files that refer to them. Delete them in this
- *     order, because a node cannot start if a file refers to a missing revision
+ * @param revisions the revision files; delete them in this order to avoid dangling references
  * @param services the files for access lists, discovered targets, drains and standby
- * @param roles the file with the VRRP roles that keepalived last reported
+ * @param roles the file of VRRP roles
  */
 public record StateFiles(List<Path> revisions, List<Path> services, Path roles) {
 

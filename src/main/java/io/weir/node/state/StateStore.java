@@ -27,9 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the state of a node's targets and interfaces. The next process restores it before writing any weight to the
- * data path. Operator commands and circuit breaker states are stored on disk. Health states and recovery times go to
- * /run, which a reboot clears. A separate thread writes the files, so a slow disk never delays the engine.
+ * Saves the state of targets and interfaces across restarts. A background thread writes the files, so a slow disk does
+ * not stall the node.
  */
 public final class StateStore implements AutoCloseable {
 
@@ -40,7 +39,7 @@ public final class StateStore implements AutoCloseable {
     /** The longest time that an operator's command waits for its change to be saved to the state files. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Saving many targets is slow. To limit the load, each save is followed by a pause this many times as long. */
+    /** Limits the load of saving: a save that takes 50 ms is followed by a 500 ms pause. */
     private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;
@@ -94,10 +93,9 @@ public final class StateStore implements AutoCloseable {
     }
 
     /**
-     * Restores the stored state in the engine and the cluster. Call this before the first configuration is applied.
+     * Restores the saved state. Call this before applying the first configuration.
      *
-     * @param inherited the content of the pinned maps, if {@link #isInherited} is true
-     * @param addresses resolves a host name
+     * @param inherited the BPF maps left by a version that had no state files
      */
     public void restore(Desired desired, Optional<Image> inherited, Function<String, List<IpAddress>> addresses) {
         StoredState state = stateFile.read();
@@ -117,8 +115,7 @@ public final class StateStore implements AutoCloseable {
         engine.report(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.drainPeers()));
         if (!hadHealthFile) {
-            // At startup, a missing health file is taken as a sign of an upgrade from an old version (isInherited()).
-            // Create the file at once, so that a restart after a crash is not mistaken for such an upgrade.
+            // Create the file now. If it is missing at the next start, Weir assumes an upgrade from an old version.
             healthFile.write(state);
         }
     }

@@ -19,15 +19,12 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The state that a node saves for its next start. Times are milliseconds of the engine's clock.
+ * The state that a node saves for its next start. Times are in milliseconds on the engine's clock.
  *
- * @param health the results of this node's own checks
- * @param recoveryStart when each target's recovery began
- * @param interfaces the interfaces that the operator has attached (true) or detached (false)
- * @param facts the target state that is shared with the cluster, with timestamps
- * @param drainPeers the peers whose connections a drain must also wait for
- * @param inherited the targets that an older Weir version seems to have drained. That version had no state file, so
- *     this is a guess (see {@link InheritedWeights}). These drains are not sent to peers
+ * @param interfaces true if attached by the operator, false if detached
+ * @param facts the target state shared with the cluster
+ * @param drainPeers the peers that a drain must wait for
+ * @param inherited the targets assumed to be drained after an upgrade; see {@link InheritedWeights}
  */
 record StoredState(
         Map<ProxyTarget, Drain> drains,

@@ -19,12 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the VRRP roles (such as master or backup) that keepalived writes to its notify FIFO. keepalived reports each
- * change only once, so the roles are saved for the next start. While Weir is stopped, reports queue up in the FIFO.
- *
- * <p>If keepalived starts before Weir, its reports may not arrive: keepalived may create a FIFO that Weir cannot read,
- * or find that the FIFO's directory is missing. Weir then infers the roles (see {@link Inference}). Inferred roles are
- * not saved, because after a restart they would be mistaken for reported roles.
+ * Tracks this host's VRRP roles by reading keepalived's notify FIFO. keepalived reports each change only once, so the
+ * roles are saved across restarts. Roles that Weir only inferred are not saved, or they would later be mistaken for
+ * reports.
  */
 public final class VipWatch implements AutoCloseable {
 
@@ -56,10 +53,7 @@ public final class VipWatch implements AutoCloseable {
 
     public interface Inference {
 
-        /**
-         * Infers the roles of the VRRP instances that report to this FIFO. An instance is missing from the map if its
-         * role is unknown. Returns empty if no VRRP daemon is running.
-         */
+        /** Guesses the role of each VRRP instance, where possible. Empty if no VRRP daemon is running. */
         Optional<Map<String, Told>> roles(Path fifo);
     }
 
@@ -69,7 +63,7 @@ public final class VipWatch implements AutoCloseable {
         this.listener = listener;
     }
 
-    /** Starts to read keepalived's notify FIFO at this path. Without a path, stops and forgets the VRRP roles. */
+    /** Starts reading VRRP roles from the given FIFO, or stops if none is given. */
     public synchronized void listen(Optional<Path> newPath) {
         if (newPath.equals(path)) {
             return;
@@ -165,10 +159,7 @@ public final class VipWatch implements AutoCloseable {
         }
     }
 
-    /**
-     * If all VRRP instances had stopped and one now reports a new state, we assume that keepalived has restarted. Its
-     * configuration may have changed, so this method then forgets every instance except the reporting one.
-     */
+    /** Forgets the other VRRP instances when keepalived restarts, because they may no longer be configured. */
     private void forgetOthersIfRestarted(String instance, Told reported) {
         if (reported != Told.STOP && roles.values().stream().allMatch(VipRole.Stopped.class::isInstance)) {
             VipRole current = roles.get(instance);

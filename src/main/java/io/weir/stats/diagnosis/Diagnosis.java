@@ -101,8 +101,7 @@ public record Diagnosis(
             BiFunction<GroupName, Endpoint, Optional<String>> steering) {
         Snapshot snapshot = snapshots.get();
         int routeInterface = inspection.interfaceTo(query.client()).orElse(0);
-        // A listener without a VIP matches packets by their ingress interface. Assume that the client's packets arrive
-        // on the interface that has the route to the client.
+        // Guess the client's ingress interface by assuming symmetric routing.
         List<HookStatus> hooks = snapshot.hooks().stream()
                 .filter(hook -> hook.attached().isPresent())
                 .sorted(Comparator.comparing((HookStatus hook) -> hook.index() != routeInterface)

@@ -129,9 +129,7 @@ final class Explainer {
                 List.copyOf(steps));
     }
 
-    /**
-     * Whether the connection would be refused no matter which target is chosen, for example by the client's rate limit.
-     */
+    /** Whether the connection is certain to be refused. */
     private boolean isRefused() {
         boolean isOneOfSeveral = prediction.slots().size() > 1 && !isChosenByClient();
         boolean isUndeliverable = reason.verdict() == Reason.Verdict.DROPPED || UNSERVED.contains(reason);

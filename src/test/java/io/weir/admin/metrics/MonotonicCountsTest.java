@@ -70,7 +70,7 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void a_counter_is_considered_removed_when_a_scrape_ends_without_updating_it() {
+    void a_counter_missing_from_a_scrape_is_treated_as_removed() {
         Map<Integer, long[]> rows = Map.of(1, row(5, 50));
         counts.updateAll(Map.of("web", rows, "removed", rows));
 

@@ -100,7 +100,7 @@ class ClusterApiTest {
 
     @ParameterizedTest
     @MethodSource("targetStates")
-    void a_posted_target_state_is_broadcast_to_all_nodes(String body, Decision decision) {
+    void the_api_can_broadcast_the_state_of_a_target(String body, Decision decision) {
         String target = "\"proxy\": \"web\", \"target\": \"10.0.0.1:8080\", ";
         HttpResponse<String> response = fixture.post("/api/v1/cluster/broadcast", "{" + target + body + "}");
         assertThat(response.statusCode()).as(response.body()).isEqualTo(200);

@@ -47,8 +47,7 @@ class ConnectionsApiTest {
         JsonNode full = AdminFixture.json(fixture.get("/api/v1/connections?limit=6"));
         JsonNode compact = AdminFixture.json(fixture.get("/api/v1/connections/compact?limit=6"));
 
-        // The compact list abbreviates a row if an earlier row has the same target and SNI route. The short form is a
-        // JSON array that starts with the earlier row's index. Here, two rows are abbreviated, and both refer to row 1.
+        // An abbreviated row is an array that starts with the index of a similar, earlier row.
         assertThat(compact.path("connections"))
                 .hasSize(6)
                 .filteredOn(JsonNode::isArray)
@@ -93,7 +92,7 @@ class ConnectionsApiTest {
     }
 
     @Test
-    void ending_connections_needs_a_filter_or_the_all_flag() {
+    void deleting_all_connections_requires_an_explicit_flag() {
         assertThat(fixture.delete("/api/v1/connections").statusCode()).isEqualTo(422);
         assertThat(fixture.flows.table).hasSize(10);
         assertThat(AdminFixture.json(fixture.delete("/api/v1/connections?target=10.0.0.2:8080"))

@@ -132,10 +132,7 @@ class EventsTest {
         assertThat(fixture.get("/api/v1/events").statusCode()).isEqualTo(401);
     }
 
-    /**
-     * Forces a target down and then up, and expects the two health events to be listed in reverse order. The stream of
-     * weight events serves only to wait until both changes have been applied.
-     */
+    /** The EventReader is only there to wait for both health changes. */
     @Test
     void the_list_of_recent_events_starts_with_the_newest_event() throws IOException {
         try (EventReader reader = new EventReader("?kinds=weights")) {

@@ -65,7 +65,7 @@ class OneTargetRoutesTest {
     }
 
     @Test
-    void changing_a_target_from_an_srv_record_fails_with_an_error_that_names_the_record() {
+    void a_target_from_an_srv_record_cannot_be_changed() {
         var member = new Listing.Member(Endpoint.of("10.0.0.23", 8080), 100, 0, Optional.empty());
         fixture.engine.report(new Event.Discovered(Map.of("srv:a", new Listing(List.of(member), Set.of()))));
         fixture.operations.replace(

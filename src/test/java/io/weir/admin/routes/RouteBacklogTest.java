@@ -37,7 +37,7 @@ class RouteBacklogTest {
     }
 
     @Test
-    void one_oversized_batch_of_route_changes_is_kept_until_the_next_batch_arrives() {
+    void the_backlog_accepts_a_single_oversized_batch() {
         publishBatch(RouteBacklog.MAX_BACKLOG + 1, "a");
         backlog.collect();
         assertThat(backlog.hasLostEvents()).isFalse();

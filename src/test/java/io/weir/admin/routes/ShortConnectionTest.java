@@ -25,10 +25,7 @@ import org.junit.platform.commons.support.ReflectionSupport;
 
 class ShortConnectionTest {
 
-    /**
-     * A {@link ShortConnection} saves space by sharing some fields, such as the VIP, with an earlier connection in the
-     * same list. This is the number of shared fields. The test tries two values for each.
-     */
+    /** The compact format omits this many fields, such as the VIP, when they repeat an earlier row. */
     private static final int SHARED_FIELD_COUNT = 8;
 
     private static <T> Optional<T> ifSet(int bits, int bit, T value) {
@@ -52,10 +49,8 @@ class ShortConnectionTest {
 
     @Test
     void the_compact_connection_list_survives_a_round_trip_for_every_combination_of_fields() throws IOException {
-        // Create one connection for each combination of values. Each bit of a connection's number varies one field.
-        //
-        // A faulty decoder might fill in a missing field from an earlier connection. To catch that, reverse the list,
-        // so that the connections that have a field come first.
+        // Each number is a bit mask that selects a connection's fields. Count down, to catch a decoder that keeps
+        // fields from the previous connection.
         List<Integer> combinations =
                 IntStream.range(0, 8 << SHARED_FIELD_COUNT).boxed().toList().reversed();
         Page page = Page.of(
@@ -71,8 +66,7 @@ class ShortConnectionTest {
                 .mapToObj(i -> ConnectionRoutes.view(page.connections().get(i), page.source(i)))
                 .toList();
 
-        // Check that the test data has at least two values for every ConnectionView field. Otherwise the test would not
-        // notice if the compact format lost a newly added field.
+        // This fails if someone adds a field to ConnectionView without covering it in the test data.
         for (RecordComponent field : ConnectionView.class.getRecordComponents()) {
             assertThat(expected.stream()
                             .map(view -> ReflectionSupport.invokeMethod(field.getAccessor(), view))

@@ -91,7 +91,7 @@ class TargetsTest {
     }
 
     @Test
-    void the_pools_summary_shows_every_pool_and_only_the_tripped_circuit_breakers() {
+    void the_pool_summary_includes_open_circuit_breakers() {
         assertThat(AdminFixture.json(fixture.get("/api/v1/pools")).path("circuits"))
                 .isEmpty();
         fixture.send("POST", "/api/v1/circuits/10.0.0.1:8080/open", Optional.empty());

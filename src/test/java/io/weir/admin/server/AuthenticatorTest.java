@@ -110,7 +110,7 @@ class AuthenticatorTest {
         "https://ops.example, https://evil.example, READ, 403 foreign-origin",
         "https://ops.example, null, READ, 403 foreign-origin"
     })
-    void if_no_api_key_is_configured_write_requests_from_unlisted_foreign_origins_are_refused(
+    void only_trusted_origins_may_write_when_there_is_no_api_key(
             String allowedOrigin, String origin, Access access, String expected) {
         assertThat(outcome(
                         authenticator(Optional.empty(), allowedOrigin), access, caller("127.0.0.1", "Origin", origin)))
@@ -118,7 +118,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void a_cors_wildcard_does_not_remove_write_access_from_a_listed_origin() {
+    void an_explicitly_allowed_cors_origin_may_write() {
         Authenticator authenticator = authenticator(Optional.empty(), "*", "https://ops.example");
         assertThat(outcome(authenticator, Access.WRITE, caller("::1", "Origin", "https://ops.example")))
                 .isEqualTo("WRITE");

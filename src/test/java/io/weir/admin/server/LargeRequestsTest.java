@@ -29,10 +29,7 @@ class LargeRequestsTest {
         assertThat(routes.get(1999).path("sni-hostname").asText()).isEqualTo("n1999.example");
     }
 
-    /**
-     * Sends the request twice, to check that a refused request releases its reserved memory. Each request needs the
-     * server's whole memory budget for bodies, so a leak would block the second request.
-     */
+    /** Sends the request twice: if the first leaked its memory reservation, the second would block. */
     @Test
     void a_body_with_too_many_json_values_is_refused_with_413() {
         for (int i = 0; i < 2; i++) {

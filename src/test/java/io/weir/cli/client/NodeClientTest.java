@@ -114,7 +114,7 @@ class NodeClientTest {
     }
 
     @Test
-    void the_readiness_check_rejects_a_200_response_with_an_empty_json_object() throws IOException {
+    void an_empty_json_response_does_not_count_as_ready() throws IOException {
         NodeClient client = clientWithServer(exchange -> {
             exchange.sendResponseHeaders(200, 0);
             send(exchange, "{}");

@@ -195,7 +195,7 @@ class CliTest {
     }
 
     @Test
-    void detach_refuses_an_invalid_configuration_file_unless_the_file_sets_a_custom_pin_path() {
+    void detach_can_read_the_pin_path_from_an_invalid_file() {
         services.location = Optional.of(NodeLocation.of(Settings.DEFAULT));
         assertThat(run("detach", "-c", "wrong.edn")).isEqualTo(ExitCode.USAGE);
         assertThat(services.detachedPinPath).isNull();
@@ -309,7 +309,7 @@ class CliTest {
     }
 
     @Test
-    void status_lists_host_settings_that_block_traffic() {
+    void firewall_problems_appear_in_the_status_output() {
         services.obstacles = List.of("the firewall drops something: accept it");
         assertThat(run("status", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).startsWith("warning: the firewall drops something: accept it\n");

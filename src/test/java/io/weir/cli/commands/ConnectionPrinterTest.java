@@ -91,10 +91,7 @@ class ConnectionPrinterTest {
 
     @Test
     void the_connections_command_fails_if_the_node_dies_between_two_pages() throws IOException {
-        // Simulate the node's death with a fake node that serves only the first page. A real node could not be stopped
-        // between the pages, because the CLI requests the second page immediately.
-        //
-        // The fake node answers connections/compact with 404, so that the CLI falls back to the plain list.
+        // Use a fake node that serves only the first page.
         HttpServer firstPageOnly = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         try (AdminFixture fixture = new AdminFixture()) {
             fixture.flows.add(1_200);
@@ -129,7 +126,7 @@ class ConnectionPrinterTest {
 
     @ParameterizedTest
     @CsvSource({"404, true", "429, false", "500, false", "503, false"})
-    void only_a_404_from_the_compact_endpoint_makes_the_cli_try_the_plain_endpoint(int status, boolean fallsBack)
+    void listing_connections_falls_back_to_the_older_api_on_404(int status, boolean fallsBack)
             throws IOException {
         HttpServer node = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         try (AdminFixture fixture = new AdminFixture()) {

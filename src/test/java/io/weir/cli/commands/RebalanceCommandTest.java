@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class RebalanceCommandTest extends NodeCommandFixture {
 
-    /** Gives two targets 10 connections each. With their weights of 70 and 30, a balanced split would be 14 and 6. */
+    /** Gives two targets 10 connections each, although their weights are 70 and 30. */
     @BeforeEach
     void addFlows() {
         fixture.flows.add(21);

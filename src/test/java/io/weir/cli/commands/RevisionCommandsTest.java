@@ -177,7 +177,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
         "undrain 10.0.0.9:80,              1",
         "drain 10.0.0.9:80,                1"
     })
-    void the_if_needed_option_suppresses_an_error_only_if_the_change_is_already_in_effect(
+    void repeating_a_change_succeeds_with_the_ifNeeded_option(
             String command, int exitCode) {
         assertThat(run("drain", "10.0.0.1:8080")).isEqualTo(ExitCode.DONE);
 
@@ -189,7 +189,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void the_if_needed_option_does_not_skip_a_command_that_changes_the_configuration() {
+    void the_ifNeeded_option_still_applies_real_changes() {
         fixture.put("/api/v1/proxies/web/targets", "[\"10.0.0.1:8080\", \"[2001:db8::1]:80\"]");
 
         assertThat(run("target", "add", "web", "10.0.0.1:8080", "5", "--if-needed"))

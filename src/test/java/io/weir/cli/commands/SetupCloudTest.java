@@ -31,10 +31,7 @@ class SetupCloudTest extends SetupFixture {
         assertThat(writtenFile("keepalived/keepalived.conf")).contains("advert_int 1\n", "unicast_peer");
     }
 
-    /**
-     * The NAT source address 10.7.0.81 is in none of this host's subnets. That is allowed with --address-hook, because
-     * the hook asks the cloud provider to route the address to this host.
-     */
+    /** 10.7.0.81 is outside this host's subnets, as a cloud's floating IP may be. */
     @Test
     void setup_finds_the_interface_for_a_nat_address_outside_all_local_subnets() {
         assertThat(setup(PAIR_OPTIONS + "--address-hook hetzner --source-address 10.7.0.81"))

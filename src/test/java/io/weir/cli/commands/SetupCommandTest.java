@@ -79,9 +79,7 @@ class SetupCommandTest {
         assertThat(interactiveFiles).isEqualTo(services.writtenFiles);
     }
 
-    /**
-     * The first argument of setupWithInput() has ";" for Enter. The leading ";" accepts the default port.
-     */
+    /** In the simulated input, each ";" stands for the Enter key. */
     @Test
     void setup_prompts_only_for_missing_options() {
         assertThat(setupWithInput(
@@ -95,7 +93,7 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"10.0.0.251, only with --mode full-nat", "127.0.0.1, cannot reach the backend"})
-    void setup_refuses_a_local_backend_for_a_failover_pair_in_nat_mode(String localAddress, String error) {
+    void nat_mode_allows_local_backends_only_on_a_standalone_node(String localAddress, String error) {
         assertThat(setupWithInput("y", "--vip", "192.0.2.80", "--target", localAddress + ":8080"))
                 .isZero();
         assertThat(services.writtenFiles.values())
@@ -140,7 +138,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void setup_warns_that_a_dry_run_or_a_cancelled_join_has_used_up_the_token() {
+    void setup_warns_that_a_dry_run_consumes_the_join_token() {
         assertThat(setup("--dry-run")).isZero();
         assertThat(out.toString()).doesNotContain("token");
 
@@ -155,7 +153,7 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"--mode dsr, true", "--mode dsr --bgp 10.0.0.254, true", "--gateway 10.0.0.254, false"})
-    void setup_with_the_join_option_prints_a_hint_about_configuring_backends_only_in_dsr_mode(
+    void joining_a_dsr_cluster_prints_a_hint_about_the_backends(
             String options, boolean expectsHint) {
         assertThat(setup(("--peer 10.0.0.252 --shared --yes " + options).split(" ")))
                 .isZero();
@@ -203,7 +201,7 @@ class SetupCommandTest {
         assertThat(services.writtenFiles).isEmpty();
     }
 
-    /** The test runs setup twice. The second run must not overwrite the keyring. */
+    /** Also checks that a second run keeps the keyring. */
     @Test
     void setup_prints_the_command_to_run_on_the_failover_peer() throws Exception {
         assertThat(setup("--yes", "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))

@@ -113,7 +113,7 @@ class SetupSourceNetworksTest extends SetupFixture {
     }
 
     @Test
-    void a_joining_node_gets_its_source_address_even_if_the_config_file_has_no_comments() {
+    void joining_works_with_a_configuration_that_has_no_comments() {
         assertThat(join(invitingNodeConfig().replaceAll(";;.*", ""), "--source-address 10.9.0.2"))
                 .isZero();
         assertSourceAddress("10.9.0.2");

@@ -21,10 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests the backend checks of {@code weir doctor}. One host simulates all backends, with an address and a routing table
- * for each. A backend can thus reply to clients through the load balancer or through another router.
- */
+/** Tests the backend checks of {@code weir doctor}. One host simulates all backends. */
 @LabTest
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DoctorBackendsTest {
@@ -100,10 +97,7 @@ class DoctorBackendsTest {
                 .contains("PROBLEM", "another router");
     }
 
-    /**
-     * Three of the four backends have a problem. 10.9.0.1 and 10.0.0.9 are unreachable. 10.0.0.1 should send its
-     * replies through the VRRP master, but sends them through this host.
-     */
+    /** Only the backend 10.0.0.2 is set up correctly. */
     @Test
     void doctor_reports_backend_problems_when_it_runs_on_a_vrrp_backup() throws Exception {
         Vrrp backup = new Vrrp(true, Map.of("clients", new VipRole.Backup(0)));

@@ -29,10 +29,9 @@ class ReplyRouteChecksTest {
         "192.0.2.254, 10.9.0.0/28, WARNING",
         "10.0.0.254, 192.0.2.80, PROBLEM"
     })
-    void the_doctor_checks_that_bgp_announces_the_nat_source_addresses(
+    void bgp_must_announce_the_nat_source_addresses(
             String router, String exportedPrefix, Finding.Level level) {
-        // The backend sends its replies to the NAT source addresses, 10.9.0.0/28. So the result is GOOD only if BGP
-        // announces that prefix to a router on the backend's side of this host.
+        // Backends reply to 10.9.0.0/28, so their router must learn that prefix.
         BgpStatus status = new BgpStatus(
                         List.of(),
                         List.of(new BgpStatus.Session("router1", router, "established", List.of(exportedPrefix), "")),

@@ -107,7 +107,7 @@ class ServiceChecksTest {
                 ":vrrp-notify-fifo \"/tmp/no-fifo\" | the service cannot write /tmp/no-fifo (PrivateTmp",
                 ":dns-cache-path \"/usr/weir/dns\" | the service's user weir may not write to /usr:"
             })
-    void doctor_names_each_path_that_the_systemd_service_cannot_access(String settings, String expectedPrefix) {
+    void the_doctor_reports_inaccessible_paths(String settings, String expectedPrefix) {
         properties.put("ProtectHome weir.service", "yes");
         properties.put("PrivateTmp weir.service", "yes");
         properties.put("ReadWritePaths weir.service", "/sys/fs/bpf -/usr/weir");

@@ -93,7 +93,7 @@ class CapacityCheckTest {
     }
 
     @Test
-    void a_route_needs_no_free_slots_if_it_shares_an_existing_maglev_table() throws IOException {
+    void routes_with_the_same_targets_and_weight_ratios_share_a_maglev_table() throws IOException {
         String error = catchThrowableOfType(CommandFailure.class, () -> services.check(writeConfig(6000, TWO_TARGETS)))
                 .problems()
                 .getFirst();

@@ -115,7 +115,7 @@ class KeyFileFormatsTest {
                 "rsa.crt | rsa.crt | the TLS key DIR/rsa.crt has no 'BEGIN PRIVATE KEY': name the PEM file that has the key",
                 "rsa.crt | old.key | the TLS key DIR/old.key has no 'BEGIN PRIVATE KEY': convert it with openssl pkcs8 -topk8 -nocrypt -in DIR/old.key",
             })
-    void the_error_for_an_unusable_tls_file_names_the_configuration_line(
+    void tls_file_errors_include_the_config_line_number(
             String certificate, String key, String expectedMessage) throws IOException {
         Path config = writeConfig(
                 ":admin-api {:enabled true\n :tls {:cert \"DIR/" + certificate + "\" :key \"DIR/" + key + "\"}}");
@@ -152,12 +152,7 @@ class KeyFileFormatsTest {
                 .isEqualTo(Keyring.parse("", KEYRING_KEY).ids());
     }
 
-    /**
-     * Returns the problems with the files that a configuration refers to.
-     *
-     * <p>The check loads the BPF programs once per {@link Desired} instance, which is slow. So this method reuses one
-     * instance for equal configurations.
-     */
+    /** Returns an error message for each missing or unusable file. The cache only makes the test faster. */
     private static List<String> missingOnHost(Path config) {
         return SERVICES.missingOnHost(
                 INTERNED_CONFIGS.computeIfAbsent(SERVICES.load(config).desired(), desired -> desired));

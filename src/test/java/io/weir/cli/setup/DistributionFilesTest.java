@@ -41,7 +41,7 @@ class DistributionFilesTest {
     }
 
     @Test
-    void on_a_failover_pair_networkd_is_configured_to_leave_the_vips_alone() throws IOException {
+    void setup_prevents_networkd_from_removing_floating_addresses() throws IOException {
         write(DROP_IN, "[Address]\nAddress=192.0.2.80/32\n");
         NetworkdDropIns dropIns = new NetworkdDropIns(root.resolve("etc"));
         dropIns.keepAddressesOf("interface lo\n192.0.2.80/32 dev lo");
@@ -68,7 +68,7 @@ class DistributionFilesTest {
     }
 
     @Test
-    void setup_configures_networkd_to_keep_foreign_routes_only_if_networkd_is_running() throws IOException {
+    void setup_configures_networkd_only_if_it_is_running() throws IOException {
         NetworkdDropIns dropIns = new NetworkdDropIns(root.resolve("etc"));
         dropIns.keepRoutes();
         assertThat(dropIns.files()).isEqualTo(Map.of());
@@ -78,7 +78,6 @@ class DistributionFilesTest {
                 .contains("ManageForeignRoutes=no");
     }
 
-    /** The simulated setup also replaced bird.conf. Undoing it restores that file, so BIRD must be restarted too. */
     @Test
     void undoing_a_setup_removes_the_networkd_files_that_it_created() throws IOException {
         // Simulate an earlier setup that replaced bird.conf and created two networkd files.

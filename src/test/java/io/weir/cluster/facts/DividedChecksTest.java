@@ -138,7 +138,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_healthy_result_is_gossiped_only_once_when_checks_are_split_among_nodes() {
+    void a_node_tells_its_peers_only_once_that_a_target_is_healthy() {
         FactExchange exchange = exchange(SHARED_CHECKS);
         exchange.setChecks(CHECKS, at(0));
         exchange.onDecisions(List.of(new Decision.Checked(TARGET, true, "")), at(1));

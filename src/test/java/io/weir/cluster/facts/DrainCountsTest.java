@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class DrainCountsTest extends FactExchangeFixture {
 
     @Test
-    void a_drain_does_not_wait_for_a_peer_that_has_drain_sharing_disabled() {
+    void a_drain_ignores_peers_that_opted_out() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         assertThat(updates.participants).containsExactly(PEER);
 
@@ -79,7 +79,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_drain_keeps_counting_a_peers_connections_for_40_seconds_after_its_clean_shutdown() {
+    void a_drain_waits_40_seconds_for_a_stopped_peer() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         receiveDrainAndCount(exchange, 3);
         exchange.peerLeft(PEER, at(1_000));
@@ -126,8 +126,7 @@ class DrainCountsTest extends FactExchangeFixture {
 
     @Test
     void a_peer_can_cancel_a_drain_that_this_node_restored_at_startup() {
-        // A drain that was restored at startup must lose against a peer's cancellation, however old. So the
-        // cancellation in this test has a very early timestamp.
+        // The restored drain may be out of date, so any update from a peer overrides it.
         FactExchange exchange = exchange(Sync.DEFAULT);
         Drain restoredDrain = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
         exchange.restore(

@@ -62,7 +62,7 @@ class FactExchangeTest extends FactExchangeFixture {
         assertThat(sent.getLast()).isEqualTo(new FactFrame.Done(0));
     }
 
-    /** The second half of the test covers a node whose only peer has died. That node becomes ready after 3 s. */
+    /** Also checks that a node with no live peer becomes ready after 3 s. */
     @Test
     void a_node_is_ready_once_a_peer_has_sent_its_target_states() {
         FactExchange exchange = exchange(Sync.DEFAULT);
@@ -117,7 +117,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void only_frames_with_health_overrides_use_the_newer_frame_version() {
+    void only_health_overrides_need_frame_version_3() {
         HybridTime timestamp = new HybridTime(WALL_CLOCK_MS, 0, PEER);
         FactKey key = new FactKey(TARGET, Kind.FORCED);
         AgedFact forced = new AgedFact(key, new SharedFact.Forced(Optional.of(false), timestamp), 0);

@@ -67,7 +67,7 @@ class FactStoreTest {
 
     @Test
     void stored_target_state_does_not_expire_while_a_peer_keeps_refreshing_it() {
-        // "owner" is the store of a peer. The target is configured on that peer, but not on this node.
+        // Only the peer ("owner") has this target in its configuration.
         FactStore owner = new FactStore(INTERVAL);
         owner.setTargets(Set.of(KEY.target()), 0);
         owner.put(KEY, DOWN, 0, 0);
@@ -97,7 +97,7 @@ class FactStoreTest {
 
     @Test
     void the_state_of_an_unknown_target_is_kept_until_the_target_is_configured() {
-        // Store a health report before its target is configured. configured() must then return the report exactly once.
+        // The health report arrives before its target is configured.
         store.put(KEY, DOWN, 0, 0);
 
         assertThat(store.setTargets(Set.of(KEY.target()), 1)).containsExactly(Map.entry(KEY, DOWN));

@@ -137,11 +137,7 @@ class HandshakeTest {
                                 new ByteArrayOutputStream()));
     }
 
-    /**
-     * Records a session with node A, and replays it to node B. The messages are new to B, so they pass its check for
-     * repeated nonces. The replay fails at the next step: B's own random nonce goes into the session keys, so they
-     * differ from the recorded session's keys. B therefore reports WRONG_KEY.
-     */
+    /** The second node picks its own nonce and so derives different session keys. It therefore reports WRONG_KEY. */
     @Test
     void a_session_that_is_replayed_to_a_different_node_is_refused() throws IOException {
         SessionPair pair = SessionPair.of(SessionPair.KEYRING_1, SessionPair.KEYRING_1);

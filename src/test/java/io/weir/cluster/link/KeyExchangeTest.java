@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Tests forward secrecy, and that unauthenticated callers cannot trigger expensive public key operations. */
+/** Tests the key exchange: forward secrecy, and protection against CPU exhaustion. */
 class KeyExchangeTest {
 
     private static final int HELLO_BYTES = 4 + 3 + 32 + 8;

@@ -58,7 +58,7 @@ class HistoryTest {
     }
 
     @Test
-    void an_old_revision_that_was_pruned_from_the_history_is_not_reported_as_a_lost_change() {
+    void pruning_old_revisions_causes_no_false_conflicts() {
         List<Header> chain = chain(210);
         History kept = historyOf(chain.subList(10, 210));
 
@@ -68,7 +68,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_new_revision_resolves_a_conflict_between_the_initial_access_lists_of_two_nodes() {
+    void a_new_revision_resolves_an_access_list_conflict() {
         Header withoutList = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
@@ -85,7 +85,7 @@ class HistoryTest {
      * can create different revisions from the same file.
      */
     @Test
-    void the_same_initial_configuration_with_and_without_embedded_access_lists_is_no_conflict() {
+    void embedding_the_access_lists_does_not_cause_a_conflict() {
         for (String file : List.of("text\n", "text")) {
             for (long time : List.of(1L, 9L)) {
                 Header withoutList = revision(Optional.empty(), time, file);
@@ -105,9 +105,8 @@ class HistoryTest {
     }
 
     @Test
-    void a_conflicting_revision_is_reported_even_if_its_parent_is_very_old() {
-        // Two revisions conflict if they have the same parent. Here the revision "other" and revision 2 are both
-        // children of revision 1. The conflict must be found even though revisions 2 to 10 have been pruned.
+    void pruning_the_history_does_not_hide_a_conflict() {
+        // The revision "other" branches off from revision 1. Revisions 2 to 10 have been pruned.
         List<Header> chain = chain(210);
         Header other = revision(Optional.of(chain.getFirst()), 100, "other");
 
@@ -119,7 +118,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_resolved_conflict_between_initial_configurations_is_not_reported_again() {
+    void a_resolved_conflict_is_not_reported_again() {
         Header first = chain(1).getFirst();
         Header other = revision(Optional.empty(), 2, "other");
         History history = historyOf(List.of(first, other));

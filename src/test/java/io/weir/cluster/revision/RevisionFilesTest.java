@@ -84,7 +84,7 @@ class RevisionFilesTest {
     }
 
     @Test
-    void a_repair_recreates_the_files_of_the_running_revision_and_its_parent() throws IOException {
+    void repair_restores_the_last_two_revisions() throws IOException {
         RevisionFiles files = open();
         Revision first = Revision.parse(FORMAT_1);
         Revision second = childOf(first, "second");

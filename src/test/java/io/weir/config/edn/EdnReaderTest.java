@@ -51,7 +51,7 @@ final class EdnReaderTest {
                         "9223372036854775807",
                 "9223372036854775808", "80N", "1.5", "1e3", "\"\"", "\"a b]\"", "\"a\\\"b\"", "\"a\tb\"", "\"π\""
             })
-    void a_token_is_read_in_the_same_way_whatever_follows_it(String token) {
+    void a_token_can_be_followed_by_any_separator(String token) {
         Edn expected = EdnReader.read(token, 100);
         for (String separator : List.of("", " ", "\n", "\r", "\t", ",", ";\n")) {
             assertThat(EdnReader.read("[" + token + separator + "]", 100))

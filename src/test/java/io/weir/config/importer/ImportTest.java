@@ -156,7 +156,7 @@ class ImportTest extends ImportFixture {
             - frontend f¶bind 192.0.2.80:80¶use_backend c if { src 10.1.0.0/16 }¶default_backend b¶backend b¶server a 10.0.0.1¶backend c¶server a [2001:db8::1]:80 => :cross-family true :source-routes
             - virtual_server 2001:db8::80 80 {¶protocol TCP¶lb_kind FNAT¶real_server 10.0.0.1 80¶} => :mode :full-nat :cross-family true
             """)
-    void an_imported_full_nat_proxy_accepts_the_same_ip_versions_as_the_original_listener(String input, String expected)
+    void the_import_preserves_the_ip_versions_of_a_listener(String input, String expected)
             throws Exception {
         Import imported = importRow(input);
 
@@ -179,7 +179,7 @@ class ImportTest extends ImportFixture {
     }
 
     @Test
-    void the_import_drops_ipv6_from_a_transparent_proxy_whose_servers_are_all_ipv4() throws Exception {
+    void the_import_warns_if_a_transparent_proxy_lacks_ipv6_servers() throws Exception {
         Import imported = importRow("- listen s¶bind :::80¶source 0.0.0.0 usesrc clientip¶server a 10.0.0.1");
 
         assertThat(Imports.desired(imported).proxies()).singleElement().matches(proxy -> !proxy.crossesFamilies());

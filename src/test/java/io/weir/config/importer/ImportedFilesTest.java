@@ -28,7 +28,7 @@ class ImportedFilesTest {
     private Path directory;
 
     @Test
-    void the_import_result_is_the_same_with_crlf_line_ends_tabs_or_another_character_encoding() throws Exception {
+    void whitespace_and_encoding_do_not_affect_the_import() throws Exception {
         for (Path sample : Imports.samples()) {
             Import original = Imports.of(sample);
             assertThat(original.hasBreakingRemarks())

@@ -62,10 +62,7 @@ class ForwardingKeysTest {
                 .contains(Flag.CROSS_FAMILY);
     }
 
-    /**
-     * Older Weir versions accepted these configurations, and did not translate between IPv4 and IPv6. Translation must
-     * stay off after an upgrade, or clients could suddenly reach more targets.
-     */
+    /** An upgrade must not turn on IPv4/IPv6 translation for these existing configurations. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
         ``                                       | V4    | :mode :full-nat
@@ -157,7 +154,7 @@ class ForwardingKeysTest {
      * in the file may therefore still be in use.
      */
     @Test
-    void unused_settings_cause_no_warning_if_configuration_revisions_are_enabled() {
+    void enabling_revisions_suppresses_warnings_about_unused_settings() {
         String text =
                 "{:proxies [] :settings {:revisions %s :source-addresses [\"192.0.2.81\"] :health-check-defaults {:type :tcp}}}";
 

@@ -52,7 +52,7 @@ final class IneffectiveSettingsTest {
 
     @ParameterizedTest
     @CsvSource({"50, 45, 1", "70, 30, 0", "2, 1, 0", "49, 49, 0"})
-    void unequal_weights_that_sum_to_nearly_100_cause_a_note_about_a_possible_typo(
+    void weights_that_total_almost_100_are_flagged(
             int firstWeight, int secondWeight, int noteCount) {
         String proxy =
                 "{:name \"p\" :listen {:port 80} :default-target [{:ip \"10.0.0.1\" :port 80 :weight %d} {:ip \"10.0.0.2\" :port 80 :weight %d}]}";
@@ -185,7 +185,7 @@ final class IneffectiveSettingsTest {
     }
 
     @Test
-    void weights_that_do_not_sum_to_100_are_not_reported_if_the_group_has_an_srv_target() {
+    void srv_weights_need_not_sum_to_100() {
         String proxy =
                 "{:name \"p\" :listen {:port 80} :default-target [{:srv \"a\" :weight 50} {:ip \"10.0.0.2\" :port 80 :weight 45}]}";
         assertThat(IneffectiveSettings.weightNotes(EdnFixtures.desired(proxy, "")))

@@ -23,7 +23,7 @@ class MappedListTest {
     }
 
     @Test
-    void mapped_list_items_are_compared_by_source_value_and_mapping_function() {
+    void items_are_equal_if_value_and_mapper_are_equal() {
         List<?> ports = write(PORTS, 80, 443);
 
         assertThat(MappedList.haveSameItem(ports, write(PORTS, 80, 8443), 0)).isTrue();

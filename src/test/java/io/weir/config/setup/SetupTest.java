@@ -150,10 +150,8 @@ class SetupTest extends SetupNetworkFixture {
     }
 
     @Test
-    void the_vip_is_still_added_at_startup_after_setup_runs_a_second_time() {
-        // The host already has the VIP 192.0.2.251. Whether Weir must add it at each startup depends on who put it
-        // there. The argument of addressesToAdd() lists the addresses that Weir itself has added. If the VIP is among
-        // them, Weir must keep adding it.
+    void running_setup_again_keeps_the_vip() {
+        // The host already has the VIP. If Weir added it, Weir must add it again after each reboot.
         Setup setup = Setup.of(
                 singleNodeRequest(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FakeNetwork());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
@@ -193,7 +191,7 @@ class SetupTest extends SetupNetworkFixture {
     }
 
     @Test
-    void unicast_vrrp_needs_a_peer_with_the_same_address_family_as_a_VIP() {
+    void unicast_vrrp_needs_a_peer_of_the_same_ip_version() {
         assertThatThrownBy(() -> Setup.of(unicastRequest("192.0.2.10", null), new FakeNetwork()))
                 .hasMessageContaining("--unicast is for a pair");
         assertThatThrownBy(() -> Setup.of(unicastRequest("2001:db8::10", "10.0.0.252"), new FakeNetwork()))

@@ -209,10 +209,7 @@ class AbiCheckTest {
                         "map more");
     }
 
-    /**
-     * After an upgrade, Weir may reuse the old version's pinned BPF maps, so the flag bits in those maps must not
-     * change. The ABI hash, which detects other incompatible changes, does not cover these bits.
-     */
+    /** These bits are stored in BPF maps that survive an upgrade, so they must never change. */
     @Test
     void service_flags_keep_the_bit_values_that_they_had_in_released_versions() {
         assertThat(Stream.of(ServiceOptions.Flag.values()).map(flag -> flag + "=" + flag.bit()))
@@ -238,11 +235,8 @@ class AbiCheckTest {
     }
 
     /**
-     * Guards against accidental changes of the ABI hash. The hash names the directory of the pinned maps, so a new hash
-     * forces an upgrade to copy the maps instead of reusing them.
-     *
-     * <p>Update the expected hash only if you have changed a struct layout or added an enum constant. Service flags are
-     * an exception: adding one leaves the hash unchanged.
+     * Catches accidental changes to the BPF structs and enums. If your change is deliberate, update the expected hash.
+     * A new hash forces an upgrade to copy the maps instead of reusing them.
      */
     @Test
     void abi_hash_is_unchanged() {

@@ -3,7 +3,7 @@ package io.weir.dataplane.abi;
 
 import java.lang.foreign.MemorySegment;
 
-/** Accessors for BPF flow records that only tests need. */
+/** Test helpers that read BPF flow records. */
 public final class FlowRecords {
 
     private FlowRecords() {}

@@ -21,7 +21,7 @@ class JiffiesTest {
         "1000, 10000000",
         "250, 31536000"
     })
-    void the_tick_rate_is_derived_from_one_reading_of_jiffies_and_the_monotonic_clock(int hz, long uptimeSeconds) {
+    void calibration_finds_the_kernel_tick_rate(int hz, long uptimeSeconds) {
         // The kernel starts jiffies at (unsigned int) (-300 * HZ). See INITIAL_JIFFIES in linux/jiffies.h.
         long jiffies = (-300L * hz & 0xffffffffL) + uptimeSeconds * hz & 0xffffffffL;
         assertThat(Jiffies.calibrate(jiffies, uptimeSeconds * 1_000_000_000L)).isEqualTo(new Jiffies(hz));

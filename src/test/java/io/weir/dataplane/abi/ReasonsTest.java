@@ -19,11 +19,7 @@ import org.junit.jupiter.api.Test;
  */
 class ReasonsTest {
 
-    /**
-     * The reason codes that {@code bpf/abi/reason.h} marks as DROPPED_ELSEWHERE. Most drops happen in the BPF function
-     * {@code refuse()}, but these packets are dropped elsewhere, for example by a NIC. The BPF function {@code
-     * is_drop()} covers only the drops in {@code refuse()}, so it returns false for these codes.
-     */
+    /** These packets are dropped outside the usual code path, so {@code is_drop()} returns false for them. */
     private static final Set<Reason> DROPPED_ELSEWHERE =
             Set.of(Reason.REDIRECT_LOST, Reason.REJECTED, Reason.HELLO_REJECTED);
 
@@ -46,12 +42,9 @@ class ReasonsTest {
         assertThat(DROPPED_ELSEWHERE).extracting(Reason::verdict).containsOnly(Reason.Verdict.DROPPED);
     }
 
-    /**
-     * Generates C code that calls an error function if {@code is_drop()} is wrong for a reason code. If all results are
-     * right, the optimizer removes these calls. Any remaining call makes the compilation fail.
-     */
+    /** Tests the C function {@code is_drop()} at compile time, with one assertion for each reason code. */
     @Test
-    void is_drop_agrees_with_the_declared_verdict_of_each_reason_code() {
+    void c_and_java_agree_on_which_reasons_are_drops() {
         String checks = Stream.of(Reason.values())
                 .map(reason -> """
                         void wrong_%1$s(void) __attribute__((error("is_drop() in bpf/hook/step.h must return %2$d for REASON_%1$s")));

@@ -30,10 +30,7 @@ class VipFilterTest {
         assertThat(filter.matchesAll()).isTrue();
     }
 
-    /**
-     * Returns whether the filter excludes an address. As in the data path, the XOR of the address bytes selects one of
-     * the filter's 128 bits.
-     */
+    /** Whether the filter excludes an address. Mirrors cannot_be_vip() in the BPF code. */
     private static boolean excludes(VipFilter filter, IpAddress address) {
         byte[] bytes = address.bytes();
         int bit = IntStream.range(0, bytes.length).map(i -> bytes[i]).reduce(0, (a, b) -> a ^ b) & 127;

@@ -36,7 +36,7 @@ class HostLinksTest {
     private static final List<NetworkLink> ALL = List.of(NIC, MEMBER, OTHER_MEMBER, BOND, VLAN, VRRP, BRIDGE, PORT);
 
     @Test
-    void bonds_vlans_and_bridges_are_flagged_as_stacked_but_their_lower_devices_are_not() {
+    void bonds_vlans_and_bridges_are_stacked_devices() {
         HostLinks host = host(_ -> false);
         assertThat(ALL.stream().filter(host::isStacked)).containsExactly(BOND, VLAN, VRRP, BRIDGE);
         assertThat(host.flags(VLAN)).isEqualTo(LINK_STACKED);
@@ -54,7 +54,7 @@ class HostLinksTest {
     }
 
     @Test
-    void a_vlan_on_a_bond_marks_the_bond_and_its_members_as_stripping_vlan_tags() {
+    void vlan_stripping_is_detected_on_a_bond_and_its_members() {
         NetworkLink onBond = link(10, "bond0.7", "vlan", 11, BOND.index(), 0);
         NetworkLink unrelatedVlan = link(10, "eth9.7", "vlan", 15, 0, 0);
         assertThat(tagStrippingLinks(onBond)).containsExactlyInAnyOrder(MEMBER, OTHER_MEMBER, BOND);
@@ -111,7 +111,7 @@ class HostLinksTest {
         "tun, false, true",
         "802.1Q VLAN Support, true, false",
     })
-    void on_old_kernels_redirect_support_is_inferred_from_the_driver_name_and_the_xdp_mode(
+    void only_some_drivers_are_assumed_to_accept_xdp_redirects(
             String driver, boolean runsNative, boolean acceptsRedirects) {
         assertThat(HostLinks.acceptsRedirects(driver, runsNative)).isEqualTo(acceptsRedirects);
     }

@@ -80,7 +80,7 @@ class HostRecordTest {
     }
 
     @Test
-    void the_file_that_records_host_changes_is_refused_if_another_user_owns_it() throws IOException {
+    void a_file_owned_by_another_user_is_rejected() throws IOException {
         Files.createDirectories(FILE.getParent());
         Files.writeString(FILE, "sysctl\tipv4/conf/lo/forwarding\t0\n");
         Files.setAttribute(FILE, "unix:uid", 65534, LinkOption.NOFOLLOW_LINKS);

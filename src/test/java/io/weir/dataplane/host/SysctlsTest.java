@@ -19,14 +19,14 @@ class SysctlsTest {
     private Path hostMount;
 
     @Test
-    void the_hosts_sysctl_directory_is_used_if_it_is_mounted_into_the_container() {
+    void a_mounted_sysctl_directory_overrides_the_default() {
         assertThat(Sysctls.root(hostMount)).isEqualTo(hostMount);
         assertThat(Sysctls.root(hostMount.resolve("absent"))).isEqualTo(DEFAULT_ROOT);
     }
 
     /** The error must not suggest mounting the host's /proc/sys/net if it is mounted already. */
     @Test
-    void a_failed_sysctl_write_suggests_a_volume_mount_only_if_the_file_system_is_read_only() {
+    void the_error_for_a_readonly_sysctl_suggests_mounting_a_volume() {
         FileSystemException readOnly = new FileSystemException(SETTING, null, "Read-only file system");
         assertThat(Sysctls.accessError(DEFAULT_ROOT, SETTING, readOnly))
                 .hasMessageContainingAll("net.ipv4.conf.eth0.forwarding", "--volume /proc/sys/net:/host/proc/sys/net");

@@ -59,7 +59,7 @@ class BpfObjectsTest {
     }
 
     @Test
-    void loading_the_bpf_programs_again_reuses_only_the_explicitly_given_maps() {
+    void the_loader_creates_a_new_map_unless_one_is_supplied() {
         try (BpfMap flows = objects.map(MapShape.FLOWS).duplicate();
                 BpfObjects second = LoadedObjects.load(StubPrograms.files(), SIZES, Map.of(MapShape.FLOWS, flows))) {
             objects.startExpiry();
@@ -93,7 +93,7 @@ class BpfObjectsTest {
     }
 
     @Test
-    void close_unloads_preloaded_programs_and_later_loads_fail() {
+    void closing_releases_preloaded_programs() {
         BpfObjects closed = LoadedObjects.load(ObjectFiles.bundled(), SIZES, Map.of());
         int settingsMapId = closed.map(MapShape.SETTINGS).info().id();
         closed.preload(BpfObjects.XDP);

@@ -10,12 +10,7 @@ import java.util.Map;
  */
 public final class StubPrograms {
 
-    /**
-     * The compiled stub programs. Each stub references a map, so that a test can detect a leaked stub by checking
-     * whether the map still exists.
-     *
-     * <p>A "?" before a section name tells libbpf to load the program only on request.
-     */
+    /** The compiled stubs. Each uses a map, so that a leaked stub shows up as a leaked map. */
     private static final byte[] STUBS = Clang.compileBpf("""
             #include <linux/pkt_cls.h>
             #include "abi/diagnosis_maps.h"

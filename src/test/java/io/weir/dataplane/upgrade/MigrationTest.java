@@ -53,7 +53,7 @@ class MigrationTest {
             """;
 
     @Test
-    void migration_reads_the_flow_count_from_an_expiry_map_with_an_older_layout() {
+    void the_flow_count_can_be_read_from_an_old_map_layout() {
         try (BpfObject oldObject = BpfObject.open("earlier", Clang.compileBpf(OLD_EXPIRY_SOURCE));
                 Arena arena = Arena.ofConfined()) {
             oldObject.load();
@@ -68,7 +68,7 @@ class MigrationTest {
     }
 
     @Test
-    void current_and_released_flow_layouts_are_recognized_but_unknown_layouts_are_not() {
+    void only_known_flow_layouts_are_accepted() {
         assertThat(FlowRecordReader.isKnown(FlowAbi.Flow.LAYOUT)).isTrue();
         assertThat(FlowRecordReader.isKnown(releasedLayout("scales"))).isTrue();
         assertThat(FlowRecordReader.isKnown(releasedLayout("pad"))).isTrue();
@@ -76,7 +76,7 @@ class MigrationTest {
     }
 
     @Test
-    void the_flow_struct_stays_compatible_with_the_second_release() {
+    void the_flow_struct_is_backward_compatible() {
         assertThat(releasedLayout("scales").fields())
                 .filteredOn(field -> !Set.of("hop", "asked").contains(field.name()))
                 .isSubsetOf(FlowAbi.Flow.LAYOUT.fields());
@@ -132,7 +132,7 @@ class MigrationTest {
     }
 
     @Test
-    void a_flow_that_is_taken_over_between_the_copies_of_flows_and_replicas_is_copied() {
+    void a_flow_taken_over_during_an_upgrade_is_not_lost() {
         try (BpfObjects old = LoadedObjects.load(StubPrograms.files(), new Sizes(1), Map.of());
                 BpfObjects objects = LoadedObjects.load(StubPrograms.files(), new Sizes(1), Map.of());
                 FlowCommands oldCommands = new FlowCommands(old);

@@ -27,9 +27,13 @@ class BackupsTest {
     private final EngineFixture fixture = new EngineFixture();
 
     /**
-     * The columns are the proxy options, the events, and the targets in use afterwards ("12" means targets 1 and 2).
-     * The event "-1" means that target 1 fails, "+1" that it recovers, "d1" that it is drained, and "u1" that it is
-     * undrained.
+     * Columns: proxy options | events | targets in use, one digit each.
+     * <pre>
+     * -N  target N fails
+     * +N  target N recovers
+     * dN  target N is drained
+     * uN  target N is undrained
+     * </pre>
      */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """

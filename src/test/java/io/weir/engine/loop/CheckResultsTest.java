@@ -166,7 +166,7 @@ class CheckResultsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", " reject"})
-    void the_alert_blames_this_hosts_routing_only_if_no_target_has_a_route(String whenNoTarget) {
+    void the_alert_mentions_routing_when_all_targets_are_unroutable(String whenNoTarget) {
         applyHealthy("web: eth0 80" + whenNoTarget + TWO_TARGETS);
         localNoRoute(1);
         assertThat(emptyGroups()).isEmpty();
@@ -239,7 +239,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void an_open_circuit_breaker_is_reported_to_peers_unless_health_checks_opened_it() {
+    void a_breaker_opened_by_health_checks_is_not_replicated() {
         applyWithBreaker();
 
         fixture.report(new Event.ChecksFailed(Map.of(target(1), 5L)));
@@ -278,7 +278,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void restored_health_is_not_lost_if_the_first_configuration_arrives_at_the_same_time() {
+    void a_target_saved_as_unhealthy_stays_unhealthy_at_startup() {
         Engine[] engine = new Engine[1];
         Dataplane intercepting = (Dataplane) java.lang.reflect.Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Dataplane.class}, (_, method, arguments) -> {

@@ -106,7 +106,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_node_counts_its_connections_again_when_a_peer_restarts_a_timed_out_drain() {
+    void a_peer_can_restart_a_drain_that_has_timed_out() {
         fixture.flows.put(1, 7L);
         fixture.flows.put(2, 7L);
         fixture.report(drain(timestamp(1, PEER), Optional.empty()));
@@ -120,7 +120,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void duplicate_drain_and_circuit_breaker_updates_from_a_peer_are_ignored() {
+    void duplicate_updates_from_a_peer_are_ignored() {
         fixture.report(drain(timestamp(1, PEER), Optional.empty()));
         fixture.advance(31_000);
         fixture.report(drain(timestamp(1, PEER), Optional.empty()));
@@ -135,7 +135,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_local_drain_is_shared_and_completes_when_no_peer_has_connections_left() {
+    void a_drain_waits_for_the_connections_on_all_nodes() {
         fixture.report(drainParticipants(Set.of(PEER, OTHER_PEER)));
         fixture.submit(new Event.StartDrain(Optional.empty(), ENDPOINT, Optional.of(TIMEOUT)));
         assertThat(fixture.decisions).containsExactly(new Decision.Drained(TARGET, TIMEOUT));
@@ -182,10 +182,7 @@ class ClusterUpdateTest {
         assertThat(fixture.engine.snapshot().conditions().isDrained(TARGET)).isTrue();
     }
 
-    /**
-     * {@code ClusterUpdate.without} is a one-time cleanup, not a filter. It discards the drains received so far, and
-     * must not affect any health report or drain that the engine receives later.
-     */
+    /** {@code ClusterUpdate.without} discards only the existing drains. A later drain works normally. */
     @Test
     void drains_received_from_peers_are_discarded_when_drain_sharing_is_turned_off() {
         fixture.engine.report(drain(timestamp(1, PEER), Optional.empty()));
@@ -214,7 +211,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void connection_counts_from_an_earlier_drain_do_not_complete_the_current_drain() {
+    void a_drain_ignores_counts_from_an_earlier_drain() {
         fixture.report(drainParticipants(Set.of(PEER)));
         fixture.report(drain(timestamp(1, PEER), Optional.empty()));
         fixture.report(drain(timestamp(2, PEER), Optional.of(timestamp(1, PEER))));
@@ -270,7 +267,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_peer_can_resend_a_drain_after_the_target_is_removed_and_added_again() {
+    void removing_a_target_clears_its_drain_history() {
         fixture.report(drain(timestamp(1, PEER), Optional.empty()));
         fixture.apply("web: eth0 80 -> 10.0.0.2:8080*100");
         fixture.apply("web: eth0 80 -> 10.0.0.1:8080*50 10.0.0.2:8080*50");
@@ -281,7 +278,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void peer_updates_about_unconfigured_targets_are_ignored() {
+    void a_peer_cannot_drain_an_unknown_target() {
         ProxyTarget unknown = new ProxyTarget("api", ENDPOINT);
         fixture.report(update(
                 Map.of(),

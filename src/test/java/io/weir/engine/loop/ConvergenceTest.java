@@ -9,10 +9,7 @@ import io.weir.testing.Seed;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/**
- * Applies random changes while a fake kernel fails map writes at random. No connection may ever get a wrong target, and
- * the data path must end up with the whole configuration.
- */
+/** Tests that the data path stays correct under random configuration changes and random write errors. */
 class ConvergenceTest {
 
     /** After every map write, this test also checks that no listener selects another listener's targets. */

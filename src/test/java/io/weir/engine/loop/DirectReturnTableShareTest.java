@@ -12,10 +12,7 @@ import io.weir.model.Settings;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests how much of the flow table direct server return (DSR) may use. Normally, part of the table is reserved for TCP
- * connections in the NAT modes. Nothing is reserved if all proxies use DSR.
- */
+/** Tests how much of the flow table direct server return (DSR) may use. */
 class DirectReturnTableShareTest {
 
     private final EngineFixture fixture = new EngineFixture();

@@ -105,7 +105,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void traffic_does_not_return_to_a_recovered_srv_primary_if_failback_is_off() {
+    void a_recovered_primary_gets_no_traffic_if_failback_is_off() {
         apply(":health-check {} :failback false :default-target {:srv \"a\"}", member(1, 100, 0), member(2, 100, 1));
         reportHealth(Status.HEALTHY, 1, 2);
 
@@ -134,7 +134,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void if_all_targets_are_replaced_the_new_targets_get_traffic_before_their_first_health_check() {
+    void replacing_all_targets_does_not_interrupt_traffic() {
         apply(":health-check {} :default-target {:srv \"a\"}", member(1, 100, 0));
         reportHealth(Status.HEALTHY, 1);
 

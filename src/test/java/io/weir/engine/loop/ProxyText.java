@@ -24,12 +24,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Parses a one-line notation for proxies, for example {@code web: eth0,eth1 10.9.0.1 80 tcp,udp persistent ->
- * 10.0.0.1:8080*50 10.0.0.2:8080*50; 192.168.0.0/16 -> 10.0.0.9:80}.
- *
- * <p>The VIP, the protocols (default: both) and the words {@code persistent} and {@code reject} are optional. Write
- * several ports as {@code 443,10000-10100}, a target without a port as {@code 10.0.0.1:any}, and an SNI route as {@code
- * sni a.example -> …}.
+ * Parses a one-line notation for proxies. Examples:
+ * <pre>
+ * web: eth0 10.9.0.1 80 -> 10.0.0.1:8080 10.0.0.2:8080
+ * dns: eth0,eth1 53 udp persistent -> 10.0.0.1:53
+ * tls: eth0 443 tcp -> 10.0.0.1:443; sni a.example -> 10.0.0.2:443
+ * </pre>
  */
 final class ProxyText {
 

@@ -311,11 +311,7 @@ final class RandomHistory {
         }
     }
 
-    /**
-     * Returns the listener's key with the protocol set to TCP, so that the test treats TCP and UDP on one port as the
-     * same listener. Otherwise the test would fail on a harmless case: while a proxy switches from TCP to UDP, the old
-     * TCP listener may briefly use the UDP listener's routes.
-     */
+    /** Normalizes the protocol to TCP, so that a listener keeps its identity when it switches between TCP and UDP. */
     private static ServiceKey ignoringProtocol(ServiceKey key) {
         return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), 0, Protocol.TCP);
     }

@@ -127,7 +127,7 @@ class ReplaceTest {
     }
 
     @Test
-    void a_failed_rollback_is_completed_when_the_kernel_accepts_writes_again() {
+    void a_failed_rollback_is_retried_later() {
         Image before = fixture.dataplane.read();
         int[] writeCount = {0};
         fixture.dataplane.failsWrite = write -> writeCount[0]++ >= 2;

@@ -60,7 +60,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void a_restarted_node_keeps_the_target_of_a_replicated_flow_until_that_flow_ends() {
+    void the_target_of_a_replicated_flow_survives_a_restart() {
         storeReplica();
         fixture.restart();
         start();
@@ -85,7 +85,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void the_data_path_keeps_a_removed_listeners_port_while_replicated_flows_need_it() {
+    void removing_a_proxy_does_not_break_its_replicated_flows() {
         storeReplica();
         fixture.submit(new Event.RemoveProxy("web")).join();
         fixture.advance(AFTER_REUSE_DELAY_MS);

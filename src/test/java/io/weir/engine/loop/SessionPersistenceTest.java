@@ -22,10 +22,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests session persistence by comparing lookup tables. A client's address is hashed to a table slot, which names a
- * backend host. So two equal tables send every client to the same host.
- */
+/** Checks that a client reaches the same backend host through different proxies, by comparing their Maglev tables. */
 class SessionPersistenceTest {
 
     private static final String HTTP =
@@ -56,7 +53,7 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void without_session_persistence_the_lookup_table_depends_on_the_target_ports() {
+    void without_persistence_http_and_https_may_choose_different_servers() {
         fixture.apply(HTTP.replace(" persistent", ""), HTTPS.replace(" persistent", ""));
         assertThat(hosts(443)).hasSameSizeAs(hosts(80)).isNotEqualTo(hosts(80));
     }

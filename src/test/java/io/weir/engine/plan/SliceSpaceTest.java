@@ -52,7 +52,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void only_a_one_slot_table_fits_into_the_last_free_slot() {
+    void the_last_free_slot_can_be_allocated() {
         space.take(new Slice(0, SliceSpace.CAPACITY - 1));
 
         assertThat(space.allows(251)).isFalse();

@@ -179,7 +179,7 @@ class AttachTest {
     }
 
     @Test
-    void a_network_change_listener_allows_close_after_release() throws Exception {
+    void closing_an_already_released_listener_is_harmless() throws Exception {
         NetworkChanges changes = inNamespace(() -> new NetworkChanges(NetworkChanges.ALL));
         changes.release();
         changes.close();

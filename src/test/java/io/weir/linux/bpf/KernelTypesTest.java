@@ -49,13 +49,11 @@ class KernelTypesTest {
     }
 
     /**
-     * Weir loads the data path with only a subset of the kernel's BTF, {@link KernelTypes#FILE}. A CO-RE relocation for
-     * a type outside that subset would fail silently, so this test checks which types the BPF sources use.
-     *
-     * <p>The test skips {@code weir_lost}, because that program is loaded with the full BTF.
+     * If the BPF code starts using another kernel type, add it to {@link KernelTypes}. Otherwise its CO-RE relocation
+     * fails silently.
      */
     @Test
-    void the_reduced_btf_contains_every_kernel_type_that_the_data_path_needs() throws IOException {
+    void the_bpf_sources_use_only_the_expected_kernel_types() throws IOException {
         assertThat(ObjectFiles.NAMES).doesNotContain("weir_lost");
         StringBuilder sources = new StringBuilder();
         try (Stream<Path> files = Files.walk(Path.of("bpf"))) {

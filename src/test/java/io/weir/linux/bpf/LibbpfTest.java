@@ -139,7 +139,7 @@ class LibbpfTest {
                 BpfProgram first = object.program("first").loaded()) {
             List<Long> received = new ArrayList<>();
             assertThat(mapped.stride()).isEqualTo(8);
-            // Write many times more than the 4,096-byte ring buffer holds, so that it wraps around.
+            // Write enough to make the ring buffer wrap around.
             for (int i = 0; i < 2000; i++) {
                 mapped.writeInt(1, 0, i);
                 TestRun.packet(new byte[64]).run(first);
@@ -197,7 +197,7 @@ class LibbpfTest {
     }
 
     @Test
-    void a_tail_call_map_accepts_only_programs_with_the_same_xdp_has_frags_flag() {
+    void a_tail_call_map_rejects_a_program_with_different_flags() {
         object.load();
         try (BpfProgram first = object.program("first").loaded();
                 BpfProgram second = object.program("second").loaded();

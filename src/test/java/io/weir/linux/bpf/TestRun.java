@@ -108,8 +108,8 @@ public record TestRun(byte[] packet, byte[] context, int outputBytes, int repeat
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);
             MemorySegment out = arena.allocate(Math.max(1, outputBytes));
-            // The kernel supports no output for LIVE_FRAMES runs and SEC("syscall") programs. Such runs have an output
-            // buffer size of 0, and must not ask for the resulting context either.
+            // outputBytes is 0 when the kernel forbids output, as with LIVE_FRAMES. In that case, do not request the
+            // context.
             boolean returnsContext = context.length > 0 && outputBytes > 0;
             MemorySegment contextResult = arena.allocate(Math.max(1, context.length), 8);
             options.set(JAVA_LONG, 0, OPTIONS_BYTES);

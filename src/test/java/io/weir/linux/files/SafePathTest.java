@@ -84,7 +84,7 @@ class SafePathTest {
     }
 
     @Test
-    void a_log_file_in_a_world_writable_directory_is_refused_if_another_user_owns_it() throws IOException {
+    void a_log_file_planted_by_another_user_is_refused() throws IOException {
         Path log = chown(NOBODY_UID, Files.createFile(root.resolve("access.log")));
         assertThat(SafePath.resolve(log)).isEqualTo(log);
         assertThatThrownBy(() -> OwnFiles.read(log, 100)).hasMessageStartingWith(log + " belongs to the user nobody");

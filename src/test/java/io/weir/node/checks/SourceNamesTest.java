@@ -59,10 +59,7 @@ class SourceNamesTest {
         return CompletableFuture.completedFuture(new Answer(addresses.isEmpty() ? failed : found, failed));
     }
 
-    /**
-     * Runs a node briefly with these DNS records. Returns the client prefixes that the node has resolved for its source
-     * route.
-     */
+    /** Starts a node with these DNS records, and returns the prefixes of its first route. */
     private static List<Cidr> resolvedPrefixes(Path cache, Map<String, List<String>> records) {
         try (Engine engine = new Engine(new MemoryDataplane(), (CountedFlows) _ -> 0, TargetCounters.NONE, Outbox.NONE)
                         .start();

@@ -289,7 +289,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void health_check_latencies_of_a_removed_target_are_discarded_even_if_metrics_are_never_read() throws Exception {
+    void removing_a_target_frees_its_latency_statistics() throws Exception {
         start(config(true, target(LIVE, 50, "") + target(DEAD, 50, "")));
         Map<?, ?> latencies = assertThat(probes.latencies())
                 .extracting("targets", InstanceOfAssertFactories.MAP)

@@ -18,10 +18,7 @@ class HookScheduleTest {
     private boolean isApiUp = true;
     private boolean takeHasEffect = true;
 
-    /**
-     * Advances a simulated clock to second {@code end}, and returns each call of the cloud hook script with its time. A
-     * "status" call asks whether the cloud routes the addresses to this node. A "take" call moves them to this node.
-     */
+    /** Runs the schedule up to time {@code end}, in seconds. Returns the calls made, each with its time. */
     private List<String> runUntil(long end) {
         List<String> calls = new ArrayList<>();
         for (; clockSeconds <= end; clockSeconds++) {
@@ -61,7 +58,7 @@ class HookScheduleTest {
     }
 
     @Test
-    void a_new_master_quickly_takes_its_addresses_back_if_they_are_moved_away() {
+    void a_new_master_quickly_reclaims_lost_addresses() {
         runUntil(1);
         isRoutedHere = false;
         assertThat(runUntil(4)).containsExactly("status 3", "take 3", "status 4");
@@ -69,13 +66,13 @@ class HookScheduleTest {
     }
 
     @Test
-    void a_periodic_check_makes_the_master_retake_its_addresses_after_a_split_brain() {
+    void the_master_takes_back_addresses_that_it_has_lost() {
         runUntil(95);
         isRoutedHere = false;
         assertThat(runUntil(116)).containsExactly("status 105", "take 105", "status 106", "status 116");
     }
 
-    /** Also checks that the error is cleared only when the hook script confirms that the addresses have moved. */
+    /** In this test, "take 7" means an attempt to move the addresses at second 7. */
     @Test
     void a_failed_move_of_the_addresses_is_retried_with_backoff() {
         isApiUp = false;

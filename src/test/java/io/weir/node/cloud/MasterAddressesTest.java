@@ -43,7 +43,7 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_standalone_node_claims_its_VIPs_and_NAT_source_addresses() {
+    void a_standalone_node_claims_all_floating_addresses() {
         // The expected list omits two listener addresses that are not VIPs: 127.0.0.1, and the host's own address
         // 10.0.0.252.
         assertThat(claimedAddresses("")).isEqualTo(ALL_ADDRESSES);
@@ -60,14 +60,14 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_node_that_is_both_vrrp_master_and_backup_claims_only_locally_assigned_VIPs() {
+    void a_node_with_mixed_vrrp_roles_claims_only_local_vips() {
         isVrrpRunning = true;
         roles = Map.of("one", new Master(1), "other", new Backup(1));
         assertThat(claimedAddresses(FIFO_SETTING)).containsExactly(ASSIGNED_VIP);
     }
 
     @Test
-    void a_node_with_an_unknown_failover_role_claims_only_its_locally_assigned_addresses() {
+    void a_node_claims_only_local_vips_if_its_role_is_unknown() {
         assertThat(claimedAddresses(":cluster {:enabled true}")).containsExactly(ASSIGNED_VIP);
         isVrrpRunning = true;
         assertThat(claimedAddresses("")).containsExactly(ASSIGNED_VIP);

@@ -48,7 +48,10 @@ class DiscoveryTest extends DiscoveryFixture {
         return start(discovery, "{:srv \"_a._tcp.test\"}");
     }
 
-    /** Each row has SRV records, and then the expected targets as {@code ENDPOINT=WEIGHT/TIER}. */
+    /**
+     * Left: SRV records, each as "priority weight port host addresses". Right: the resulting targets, where "=2/0"
+     * means weight 2 and the first priority level.
+     */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             20 1 80 a. 10.0.0.1, 5 2 80 b. 10.0.0.2, 7 3 80 c. 10.0.0.3 | 10.0.0.2:80=2/0 10.0.0.3:80=3/1 10.0.0.1:80=1/2

@@ -104,7 +104,7 @@ class WatchedSourceTest extends DiscoveryFixture {
      * the file is applied without those hosts.
      */
     @Test
-    void slow_dns_delays_a_change_of_the_target_file_by_at_most_one_second() throws IOException {
+    void a_target_update_waits_at_most_one_second_for_dns() throws IOException {
         replaceTargetFile("10.0.0.1:80\n");
         WatchedSource source = watchedFile();
 

@@ -58,7 +58,7 @@ class ExposedTargetsTest {
     }
 
     @Test
-    void there_is_no_warning_about_exposed_targets_if_clients_cannot_reach_them_through_this_host() throws IOException {
+    void targets_are_exposed_only_if_this_host_routes_clients_to_them() throws IOException {
         assertThat(warning(EMPTY_RULESET, "eth0", "eth0", "10.0.0.1"))
                 .as("on the clients' own link")
                 .isEmpty();

@@ -69,7 +69,7 @@ class FirewallTest {
                 "accept |        | ip saddr 10.0.0.1 drop",
                 "accept | drops  | goto closed"
             })
-    void the_firewall_check_reports_an_input_chain_only_if_it_is_certain_to_drop_the_packet(
+    void a_chain_is_reported_only_if_it_definitely_drops_the_packet(
             String policy, String result, String rule) throws Exception {
         String text = rule.endsWith(" accepts it") ? "" : rule + ";";
         NAMESPACES.run(
@@ -155,7 +155,7 @@ class FirewallTest {
     }
 
     @Test
-    void an_nftables_table_with_the_owner_flag_is_also_checked_for_drops() throws Exception {
+    void a_drop_policy_in_firewalld_is_detected() throws Exception {
         String rules = """
                 {"nftables": [{"table": {"family": "inet", "name": "firewalld", "flags": ["owner", "persist"]}},
                  {"chain": {"family": "inet", "table": "firewalld", "name": "input", "hook": "input", "policy": "drop"}}]}""";

@@ -116,7 +116,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void a_firewall_that_drops_replies_is_reported_if_the_replies_bypass_the_data_path() throws IOException {
+    void weir_warns_when_the_firewall_blocks_replies_from_a_target() throws IOException {
         assertThat(problems(WEB, REMOTE_TARGET, false))
                 .containsExactly(
                         "the firewall (ip filter FORWARD) drops the replies of the target 10.1.0.2:8080, which the data"
@@ -140,7 +140,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void firewall_warnings_include_the_command_that_unblocks_cluster_vrrp_or_bfd_traffic() throws Exception {
+    void firewall_warnings_suggest_a_fix() throws Exception {
         assertThat(adviceIfInputIsDroppedIn("firewalld"))
                 .containsExactly(
                         "firewalld drops connections from peers: firewall-cmd --permanent --add-port=7946/tcp && firewall-cmd --reload",

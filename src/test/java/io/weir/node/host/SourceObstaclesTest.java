@@ -134,7 +134,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void weir_warns_if_a_cross_family_proxy_uses_a_source_address_that_cannot_fail_over() {
+    void weir_warns_if_the_ipv4_source_address_cannot_fail_over() {
         assertThat(Node.withVips(V6_VIP, FULL_NAT, VRRP, ON_LINK).risks(IpAddress.parse("2001:db8::80")))
                 .singleElement()
                 .asString()
@@ -218,7 +218,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void an_address_in_a_nat_source_network_need_not_be_assigned_to_an_interface() {
+    void an_address_from_a_configured_source_network_causes_no_warning() {
         Node node =
                 Node.of(FULL_NAT, BGP + ":source-addresses [\"10.9.0.1\"] :source-networks [\"10.9.0.0/28\"]", ROUTED);
         assertThat(node.risks()).isEmpty();
@@ -226,7 +226,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void weir_warns_if_a_local_target_needs_an_IPv6_source_address_that_the_host_lacks() {
+    void a_local_ipv6_target_needs_a_local_ipv6_source_address() {
         // A target on this host normally sees the client's own address. But here the clients use IPv4 and the target
         // uses IPv6, so Weir needs an IPv6 source address.
         String settings = BGP + ":source-addresses [\"2001:db8:9::1\"] :source-networks [\"2001:db8:9::/64\"]";

@@ -25,7 +25,7 @@ class StandbyFileTest {
     }
 
     @Test
-    void standby_that_was_set_until_the_next_reboot_can_be_ended_early() throws IOException {
+    void temporary_standby_can_be_cancelled() throws IOException {
         file().setUntilReboot();
         assertThat(file().exists()).isTrue();
 

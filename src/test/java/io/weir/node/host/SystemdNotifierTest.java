@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SystemdNotifierTest {
 
     @Test
-    void systemd_is_notified_at_start_after_a_status_change_and_at_shutdown() {
+    void the_notifier_sends_ready_then_status_then_stopping() {
         List<String> sent = new CopyOnWriteArrayList<>();
         AtomicReference<String> status = new AtomicReference<>("1 proxy");
         AtomicBoolean isHealthy = new AtomicBoolean(true);
@@ -69,7 +69,7 @@ class SystemdNotifierTest {
     }
 
     @Test
-    void refresh_immediately_sends_only_the_changed_status_to_systemd() {
+    void a_new_status_is_sent_only_once() {
         List<String> sent = new CopyOnWriteArrayList<>();
         AtomicReference<String> status = new AtomicReference<>("no proxy");
         try (SystemdNotifier notifier = new SystemdNotifier(sent::add, sent::add, status::get, () -> false)) {

@@ -137,10 +137,7 @@ class ConnectionPagesTest {
         });
     }
 
-    /**
-     * Returns a random endpoint. Its address and port are built from -1, 0 and 1. The value -1 (all bits set) must sort
-     * last, so the test fails if the code uses a signed comparison.
-     */
+    /** Returns a random endpoint made of -1, 0 and 1, to catch signed comparisons. */
     private static Flow.Peer randomPeer(RandomGenerator random, boolean isV6) {
         IpAddress address = isV6
                 ? new IpAddress(IpAddress.Family.V6, random.nextLong(-1, 2), random.nextLong(-1, 2))

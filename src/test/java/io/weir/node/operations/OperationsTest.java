@@ -96,9 +96,7 @@ class OperationsTest {
 
     @Test
     void a_reload_that_runs_out_of_table_space_waits_until_old_tables_are_freed() {
-        // The first three configurations fill the space for Maglev tables, because Weir frees replaced tables only
-        // after a delay. The fourth must wait for that delay. Once it is waiting, a second thread advances the test's
-        // clock.
+        // Three reloads use up the table space. The fourth blocks until another thread advances the clock.
         Thread caller = Thread.currentThread();
         AtomicLong nowMs = new AtomicLong();
         try (Engine manualClockEngine = new Engine(

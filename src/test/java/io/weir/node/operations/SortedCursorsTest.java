@@ -68,7 +68,7 @@ class SortedCursorsTest {
     }
 
     @Test
-    void an_overflowing_sort_buffer_discards_only_the_largest_cursors() {
+    void a_full_buffer_keeps_the_smallest_cursors() {
         Seed.runCases(3, random -> {
             List<Cursor> cursors = randomCursors(random);
             int capacity = random.nextInt(2, COUNT);

@@ -107,7 +107,7 @@ class TargetOperationsTest {
     }
 
     @Test
-    void the_future_of_a_drain_completes_if_the_drain_is_cancelled_or_weir_stops() throws Exception {
+    void cancelling_a_drain_completes_its_future() throws Exception {
         var cancelled = loadBalancer.drains().start("web", FIRST).toCompletableFuture();
         loadBalancer.drains().undrain("web", FIRST);
         assertThat(cancelled.get(20, TimeUnit.SECONDS).getFirst().state()).isEqualTo(State.CANCELLED);

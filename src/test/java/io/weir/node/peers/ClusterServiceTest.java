@@ -65,8 +65,7 @@ class ClusterServiceTest {
     /** Until the seed node answers, the joining node must not become ready, and its sync command must not succeed. */
     @Test
     void a_joining_node_waits_for_a_slow_seed_node() {
-        // lb-2 opens its port here, but is started later. Until then, it accepts TCP connections without answering the
-        // cluster handshake.
+        // Simulate a slow seed: open lb-2's port now, but start the node later.
         try (Engine engine = engine();
                 ClusterService joining = node(1, "lb-1");
                 ClusterService slow = node(2, "lb-2")) {

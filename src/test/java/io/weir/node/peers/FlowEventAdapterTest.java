@@ -55,10 +55,7 @@ class FlowEventAdapterTest {
                 Instant.EPOCH, connection, Duration.ofSeconds(3), new Flow.Totals(0, 0, 0, 0), FlowEvent.Ending.FIN);
     }
 
-    /**
-     * Replication reads flows from events and from the BPF flow table. Only the events include the target's IPv6 zone
-     * (%eth0). Keeping the zone would give peers two different records for one flow.
-     */
+    /** The flow table stores no zone (%eth0), so events must omit it too, or one flow would look like two. */
     @Test
     void a_flow_is_replicated_without_the_ipv6_zone_of_its_target() {
         Connection connection = connectionTo(Optional.of(Endpoint.of("fe80::2%eth0", 8080)));
@@ -115,7 +112,7 @@ class FlowEventAdapterTest {
     }
 
     @Test
-    void a_syn_proxied_flow_is_replicated_with_its_sequence_offset_and_window_scales() {
+    void replication_includes_the_syn_proxy_state() {
         Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(-7, 8));
         Connection connection = new Connection(
                 Protocol.TCP, CLIENT, VIP, Optional.of("web"), Optional.of(Endpoint.of("fe80::2", 8080)), splice);
@@ -124,7 +121,7 @@ class FlowEventAdapterTest {
     }
 
     @Test
-    void an_idle_reset_is_reported_to_peers_with_the_idle_time() {
+    void a_timeout_event_includes_the_idle_time() {
         Connection connection = connectionTo(Optional.of(Endpoint.of("10.0.0.1", 8080)));
         Duration idle = Duration.ofSeconds(61);
         adapter.onEvent(

@@ -78,7 +78,7 @@ class InitialSyncTest {
     }
 
     @Test
-    void the_initial_sync_waits_up_to_90_seconds_for_orphaned_connections() {
+    void an_extended_sync_times_out_after_90_seconds() {
         InitialSync sync =
                 new InitialSync(false, () -> nowNanos, Optional::empty, () -> Optional.of("orphans"), () -> 0);
         assertThat(sync.blocker()).isPresent();

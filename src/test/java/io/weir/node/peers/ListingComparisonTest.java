@@ -61,7 +61,7 @@ class ListingComparisonTest {
     }
 
     @Test
-    void no_alarm_is_raised_if_one_node_sees_target_list_changes_10_seconds_late() {
+    void a_ten_second_lag_raises_no_alarm() {
         assertThat(alarmSeconds(second -> second, second -> second - 10)).isEmpty();
         assertThat(alarmSeconds(second -> second - 10, second -> second)).isEmpty();
     }

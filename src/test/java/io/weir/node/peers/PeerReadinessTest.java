@@ -25,7 +25,7 @@ class PeerReadinessTest {
     }
 
     @Test
-    void a_node_finds_the_peer_that_holds_the_connections_of_a_dead_node() {
+    void a_peer_with_orphaned_connections_is_detected() {
         ReplicationStatus.Peer inSync = new ReplicationStatus.Peer(true, true, true, 0, 0, 0, 0, 0, 0, 0, 0, 0);
         ReplicationStatus flows = new ReplicationStatus(
                 Map.of(TWO, inSync, THREE, inSync), true, 0, 0, 9, 0, Duration.ZERO, Duration.ZERO, 0, 0);
@@ -39,7 +39,7 @@ class PeerReadinessTest {
                 .contains(THREE);
     }
 
-    /** Also checks that the search ignores peers that are out of service. */
+    /** Peers that are out of service are ignored. */
     @Test
     void a_node_detects_which_peer_is_missing_replicated_connections() {
         Readiness incomplete = new Readiness(false, List.of(), List.of(Readiness.nameHash(SELF)));

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests which configuration revision and access lists a node starts with after files were lost or damaged. */
+/** Tests startup with missing or damaged configuration files. */
 class StoredRevisionsTest {
 
     private static final Cidr STAFF = Cidr.parse("198.51.100.0/24");
@@ -99,7 +99,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void access_lists_in_the_first_revision_have_no_node_name_or_timestamp() throws IOException {
+    void the_initial_access_lists_have_no_author_or_timestamp() throws IOException {
         Files.writeString(
                 configFile, "{" + proxies(":deny {:file \"" + listFile + "\"}") + " :settings {:revisions true}}");
         revisionDirectory = directory.resolve("empty");
@@ -125,9 +125,8 @@ class StoredRevisionsTest {
     }
 
     /**
-     * The test starts from a configuration revision in an older format, which has an access list's path but not its
-     * entries. It then empties the list file and reloads. Weir must save the entries in use before it applies the
-     * reload, or a rollback could not restore them.
+     * Empties an access list file, reloads, and rolls back. This must work even after an upgrade from a version that
+     * did not save the entries.
      */
     @Test
     void a_rollback_restores_the_old_entries_of_an_access_list_file() throws IOException {
@@ -196,7 +195,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void startup_fails_if_the_stored_revisions_are_gone_but_an_empty_marker_file_remains() throws IOException {
+    void startup_fails_if_the_stored_revisions_have_disappeared() throws IOException {
         Revision running = runWithList();
         // The file "running" tells the node to expect stored revisions, even if that file is empty.
         Files.writeString(directory.resolve("running"), "");
@@ -228,7 +227,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void an_unresolvable_host_name_does_not_prevent_a_rollback_at_startup() throws IOException {
+    void a_rollback_at_startup_tolerates_dns_failures() throws IOException {
         Revision good = storeAsRunning("{" + proxies("").replace("10.0.0.1", "old.example") + "}");
         assertThat(start(false).optionalHosts()).isEmpty();
         Revision unconfirmed = store("{" + proxies("") + "}", 60);

@@ -41,7 +41,7 @@ class BackupTrafficTest {
 
     @Test
     void a_vrrp_backup_warns_if_it_forwards_replies_from_a_remote_target() {
-        // Replies from a target that runs on the backup itself cause no warning.
+        // A local target causes no warning.
         assertThat(problemsAfterRepliesFrom(Hosts.HOST_ADDRESS)).isEmpty();
         assertThat(problemsAfterRepliesFrom("10.0.0.1")).hasSize(1);
     }
@@ -88,10 +88,8 @@ class BackupTrafficTest {
     }
 
     @Test
-    void a_node_that_is_both_vrrp_master_and_backup_warns_only_about_traffic_to_an_on_link_VIP() {
-        // This node is master of one VRRP instance, but gets traffic for two VIPs that it does not hold. The VIP in a
-        // local subnet (on-link) must cause a warning. The other VIP must not: it is reached by a route, which may
-        // deliberately point to this node.
+    void a_vrrp_master_does_not_warn_about_routed_VIPs() {
+        // Simulate traffic to one on-link VIP and one routed VIP. This node holds neither.
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         reportedVipsAt(10);
         counts.putConnections(0, TARGET_INDEX, 1, 0);

@@ -75,7 +75,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void one_successful_connection_silences_the_proxy_alert_for_thirty_seconds() {
+    void one_success_suppresses_the_alert_for_30_seconds() {
         problemsAt(0);
         recordFailures(3, Failure.REFUSED, 1);
         counts.putConnections(WEB + 1, 1, 1, 0);
@@ -106,7 +106,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void a_spoofed_syn_flood_raises_no_alert_if_a_target_answers_at_least_one_syn() {
+    void a_syn_flood_raises_no_alert_if_a_target_still_answers() {
         problemsAt(0);
         recordFailures(1, Failure.INCOMPLETE, 1);
         recordFailures(100, Failure.UNANSWERED, 2);
@@ -179,12 +179,12 @@ class FailingProxiesTest {
         recordFailures(3, Failure.UNANSWERED, 4);
         assertThat(problemsAt(35)).isEmpty();
         recordFailures(
-                3, Failure.REFUSED, 36); // long after the failover, clients still reach this host: raise the alert
+                3, Failure.REFUSED, 36); // the grace period is over
         assertThat(problemsAt(37)).hasSize(1);
     }
 
     @Test
-    void losing_an_unrelated_address_does_not_clear_the_connection_failure_alert() {
+    void the_alert_stays_when_an_unrelated_address_is_removed() {
         host = Hosts.host(Hosts.VIP, "192.0.2.99");
         problemsAt(0);
         recordFailures(3, Failure.REFUSED, 1);
@@ -214,8 +214,8 @@ class FailingProxiesTest {
     }
 
     /**
-     * Three failed connections raise an alert, and a successful connection clears it. With 16,000 targets, Weir reads
-     * the success counters only every 8 seconds, so the alert lasts until second 8.
+     * A successful connection should clear the alert. With this many targets, Weir takes 8 seconds to notice the
+     * success.
      */
     @Test
     void connection_counters_are_read_less_often_if_there_are_many_targets() {

@@ -93,16 +93,15 @@ class MissingVipsTest {
 
     /** The node is master of one VRRP instance and backup of another, so it is not expected to hold every VIP. */
     @Test
-    void a_node_that_is_both_vrrp_master_and_backup_reports_only_the_VIPs_that_it_has_lost() {
+    void a_node_with_mixed_roles_reports_only_lost_VIPs() {
         Map<String, VipRole> roles = Map.of("a", MASTER, "b", BACKUP);
         assertThat(poll(WITH_VRRP, roles, host(ROUTED_VIP))).isEmpty();
         assertThat(poll(WITH_VRRP, roles, host())).containsExactly(ROUTED_VIP + " unready");
     }
 
     /**
-     * A VIP that disappears while Weir restarts is always reported. Normally the node also becomes unready. The
-     * exception is when the VRRP role changed during the restart, because keepalived may then have removed the VIP on
-     * purpose. The test simulates such a change with {@code Master(3)}, a master role with a new start time.
+     * {@code Master(3)} simulates a VRRP transition during the restart. The VIP may then have been removed on purpose,
+     * so the node stays ready.
      */
     @Test
     void a_VIP_that_disappears_while_weir_restarts_is_reported_as_lost() {
@@ -121,7 +120,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void after_keepalived_is_killed_the_node_warns_and_ignores_its_last_vrrp_role() {
+    void the_node_warns_when_keepalived_dies() {
         hasVrrpSocket = true;
         poll(WITH_VRRP, Map.of("clients", MASTER), host(VIP));
         assertThat(vips.staleRoles()).isEmpty();
@@ -141,7 +140,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_node_without_a_vrrp_role_ignores_a_VIP_that_another_host_holds() {
+    void a_VIP_on_another_host_is_not_reported_as_missing() {
         assertThat(poll(WITH_VRRP, Map.of(), host())).isEmpty();
         assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .isEmpty();

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RebalanceStopTest extends RebalanceFixture {
 
     @Test
-    void a_target_failure_immediately_cancels_the_temporary_weights_of_a_rebalance() {
+    void a_rebalance_stops_when_a_target_fails() {
         RunningRebalance rebalance = startSteering();
         fixture.engine
                 .submit(new Event.ForceHealth("web", target(3), Optional.of(false)))

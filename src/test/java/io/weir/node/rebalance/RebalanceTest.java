@@ -59,7 +59,7 @@ class RebalanceTest extends RebalanceFixture {
     }
 
     @Test
-    void a_rebalance_times_out_without_extra_resets_if_clients_never_reconnect() {
+    void a_rebalance_times_out_if_clients_never_reconnect() {
         openConnections(150, 150, 0);
         int[] before = table();
         RebalanceView result = run(start(), Integer.MAX_VALUE);
@@ -120,7 +120,7 @@ class RebalanceTest extends RebalanceFixture {
     }
 
     @Test
-    void fewer_resets_are_planned_if_the_new_target_has_a_connection_limit() {
+    void a_rebalance_respects_connection_limits() {
         openConnections(50, 50, 0);
         fixture.connectionLimits.put(targetIndex(3), 10);
         assertThat(plan().planned()).isEqualTo(10);
@@ -159,7 +159,7 @@ class RebalanceTest extends RebalanceFixture {
         ":session-persistence {:timeout-sec 60}, back to its stored server",
         ":per-datagram true, :per-datagram"
     })
-    void a_rebalance_is_refused_if_resets_would_be_useless_or_harmful(String keys, String message) {
+    void sticky_and_per_datagram_proxies_cannot_be_rebalanced(String keys, String message) {
         configure(THREE_TARGETS + " " + keys);
         assertThatThrownBy(this::start).hasMessageContaining(message);
     }

@@ -37,7 +37,7 @@ class ReloadForecastTest {
     }
 
     @Test
-    void the_reload_forecast_lists_only_the_changed_settings_that_need_a_restart() {
+    void changing_max_connections_is_reported_as_needing_a_restart() {
         Desired initialConfig = config(80, ":max-connections 1000");
 
         assertThat(refusals(initialConfig, initialConfig, config(81, ":max-connections 2000 :udp-timeout-sec 5")))
@@ -46,7 +46,7 @@ class ReloadForecastTest {
 
     @Test
     @Tag("kernel") // needs root, to write to /run/weir
-    void reload_errors_are_predicted_only_for_the_active_config_file_or_its_replacement() throws IOException {
+    void the_forecast_ignores_unrelated_config_files() throws IOException {
         Path pins = directory.resolve("pins");
         String text = "{:proxies [] :settings {:pin-path \"" + pins + "\" :max-connections 1000}}";
         Desired initialConfig = ConfigFile.parse(text, "");

@@ -240,11 +240,7 @@ class StateStoreTest {
     })
     void a_drain_is_restored_only_by_the_weir_instance_that_saved_it(
             String bootId, String file, boolean isAdopted, boolean isRestored) {
-        // One Weir process drains a target and saves its state. A second process then starts. It must restore that
-        // drain in any of these cases:
-        // - Both processes use the same configuration file.
-        // - The second process has taken over the pinned BPF maps of the first.
-        // - The host has rebooted in between.
+        // Drain a target, then restart Weir with this row's boot id and configuration file.
         new Node(RESTART, tenTargets(Settings.DEFAULT)).drain(1);
 
         Node node = new Node(new StateFile.Origin(bootId, file, isAdopted), tenTargets(Settings.DEFAULT));
@@ -310,7 +306,7 @@ class StateStoreTest {
     }
 
     @Test
-    void a_drain_takes_effect_with_a_warning_if_the_state_file_cannot_be_written() throws IOException {
+    void draining_works_even_if_the_state_file_is_unwritable() throws IOException {
         Files.writeString(stateFile().getParent(), "a file in the place of the directory");
         Node node = new Node(RESTART, tenTargets(Settings.DEFAULT));
         node.store.flush();

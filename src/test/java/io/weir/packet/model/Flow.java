@@ -41,7 +41,7 @@ final class Flow {
     State state;
     int flags;
     int acknowledgment;
-    /** Whether an apparent reply from the target arrived on the wrong interface, and so may have been spoofed. */
+    /** True if we saw a reply that may be spoofed. */
     boolean unproven;
     /** Whether the client also has a direct connection to the target, bypassing Weir, from the same port. */
     boolean hasDirectConnection;

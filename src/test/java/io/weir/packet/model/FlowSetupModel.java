@@ -22,10 +22,7 @@ import io.weir.packet.Tables.State;
 import io.weir.stats.Reason;
 import java.util.Optional;
 
-/**
- * Models a packet that has no established local flow. Such a packet opens a flow, advances a handshake, or makes this
- * node take over a replicated flow.
- */
+/** Models how the data path creates and establishes flows. */
 final class FlowSetupModel {
 
     private final ModelState state;
@@ -67,11 +64,8 @@ final class FlowSetupModel {
                 && !packet.isLaterFragment
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payloadLength(packet) != 0) {
-            // This flow still waits for a SYN-ACK, but the target has sent data. So the packet must belong to another
-            // connection with the same addresses and ports.
-            //
-            // The BPF code draws the same conclusion from an empty ACK. This model omits that case, because no test
-            // needs it.
+            // The target sent data instead of a SYN-ACK, so the client must already be connected to it directly. Unlike
+            // this model, the BPF code treats an empty ACK the same way.
             halfOpen.hasDirectConnection = true;
             return null;
         }
@@ -289,13 +283,7 @@ final class FlowSetupModel {
     }
 
     /**
-     * Tries to mark a flow as established, and returns whether that worked. It can fail in two ways:
-     *
-     * <ul>
-     * <li>The flow table is full. The method returns false.
-     * <li>The flow's replies would also match another flow. The method returns false for a target's packet, and
-     *     throws {@link Refusal} for a client's packet.
-     * </ul>
+     * Establishes a flow, unless the table is full or the flow conflicts with another. Returns whether it succeeded.
      */
     private boolean confirm(ParsedPacket packet, Flow flow, boolean fromTarget) throws Refusal {
         State oldState = flow.state;

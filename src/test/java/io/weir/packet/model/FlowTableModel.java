@@ -14,10 +14,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The flow table of the reference model. The model predicts what the BPF programs do.
+ * Simulates the flow table, so that tests can predict what the BPF programs do.
  *
- * <p>Normally this table has unlimited room. If {@code small} is set, it models the smallest real table, including hash
- * buckets and eviction. All flows must then have the same address family.
+ * <p>Set {@code small} to simulate eviction too. In that mode, do not mix IPv4 and IPv6 flows.
  */
 final class FlowTableModel {
 

@@ -54,10 +54,7 @@ final class Frame {
         System.arraycopy(value, 0, bytes, offset, value.length);
     }
 
-    /**
-     * Updates the checksum at offset {@code offset}, after the bytes {@code before} were replaced with {@code after} (RFC
-     * 1624, equation 3).
-     */
+    /** Adjusts a checksum for a change in the data, given the old and new bytes. See RFC 1624. */
     void updateChecksum(int offset, byte[] before, byte[] after) {
         put16(offset, updatedChecksum(u16(offset), before, after));
     }
@@ -67,8 +64,7 @@ final class Frame {
         for (int i = 0; i < complement.length; i++) {
             complement[i] = (byte) ~complement[i];
         }
-        // To remove the old data from a checksum, add the data's complement (RFC 1624). A checksum pads data of odd
-        // length with a zero byte, so that byte's complement (0xff) must be added too.
+        // Odd-length data is padded with a zero byte, which must be complemented too (RFC 1624).
         int padding = before.length % 2 == 0 ? 0 : 0xff;
         return new Checksum()
                 .add(~checksum & 0xffff)

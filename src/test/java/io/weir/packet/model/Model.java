@@ -46,10 +46,8 @@ final class Model {
     record Outcome(Hook.Verdict verdict, byte[] frame) {}
 
     /**
-     * Applies a flow update from a peer, and returns whether it was applied.
-     *
-     * <p>A client may connect from one source port to two VIPs, and reach the same target both times. The replies of
-     * the two flows then look the same. The model skips an update that would create such a pair of replicas.
+     * Applies an update from a peer, unless it would give two flows the same reply 5-tuple. Returns true if it was
+     * applied.
      */
     boolean applyPeerUpdate(TrafficGenerator.PeerUpdate update) {
         if (update.type() == TrafficGenerator.UpdateType.PUT && peers.isAmbiguous(update.flow())) {
@@ -235,12 +233,7 @@ final class Model {
         flow.setStatus(flow.status().afterFinOrRst(match.isReply(), packet.tcpFlags, acksFin));
     }
 
-    /**
-     * Handles a SYN that matches an existing flow. Returns true if the SYN goes to that flow's target, and false if the
-     * caller must choose a target.
-     *
-     * <p>A SYN alone never removes an open flow. The flow stays until the new handshake completes.
-     */
+    /** Handles a SYN for an existing flow. Returns false if the caller must choose a new target. */
     private boolean tryReopen(Side side, ParsedPacket packet, Flow flow) {
         boolean isExpired = state.isExpired(flow);
         if ((flow.flags & Flow.OVER) != 0 || (isExpired && flow.state == State.CLOSING)) {

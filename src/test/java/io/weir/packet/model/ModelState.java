@@ -22,10 +22,7 @@ import java.util.TreeMap;
 /** The model's flows and counters. Times are in jiffies, and the clock advances only when a test advances it. */
 final class ModelState {
 
-    /**
-     * The maximum number of established UDP flows per client address and port. A client can reach the limit by sending
-     * to many VIP ports. Further flows stay half-open and can be evicted.
-     */
+    /** The limit on established UDP flows from one client socket. */
     private static final int MAX_UDP_FLOWS_PER_PORT = 16;
 
     final FlowTableModel table;
@@ -233,9 +230,7 @@ final class ModelState {
         return Confirmation.DONE;
     }
 
-    /**
-     * Ends a flow before its timeout. The record is not removed, because the model tests do not run the expiry timer.
-     */
+    /** Marks a flow as ended, but leaves it in the table. */
     void end(Flow flow) {
         flow.state = State.REPLACED;
         count(flow.target, Count.ACTIVE, -1);

@@ -35,10 +35,7 @@ class ModelTest {
 
     private static final int SEQUENCES = 60;
     private static final int STEPS = 150;
-    /**
-     * The maximum simulated duration of one packet sequence, in seconds. Time differences must stay below 2^31 jiffies.
-     * The tests use 1,000,000 jiffies per second, so that limit is about 2,147 seconds.
-     */
+    /** The test clock overflows after about 2,147 simulated seconds, so each packet sequence stops before that. */
     private static final double MAX_SECONDS = 2000;
 
     private static final int LARGE_CAPACITY = 1000;

@@ -22,11 +22,8 @@ final class Output {
     }
 
     /**
-     * Whether a reply passes the reverse path check: it must arrive on the interface that leads to its sender.
-     *
-     * <p>That interface may be a stacked device, such as a VLAN. The data path runs on the physical port below it, and
-     * cannot tell which device will receive a VLAN-tagged packet. So for a sender behind such a device, every tagged
-     * incoming reply passes.
+     * The reverse path check: whether a reply arrived on the interface that leads to its sender. A reply also passes if
+     * a VLAN tag makes that impossible to tell.
      */
     boolean isFromTarget(Hook hook, Side side, ParsedPacket packet) {
         boolean isDeviceUnknown = packet.tagged && hook != Hook.EGRESS && RouteModel.mayBeTagged(packet.source);
@@ -38,11 +35,8 @@ final class Output {
     }
 
     /**
-     * Whether this node leaves the translation of a reply to the peer that owns the flow. This happens if a server on
-     * this host sends its reply through a gateway. The gateway is assumed to be that peer.
-     *
-     * <p>The real data path also checks whether this host has the VIP. The model omits that check, because the test
-     * host never has the VIP.
+     * Whether a peer will translate this reply for us. The model skips the real code's VIP check, because the test host
+     * never has the VIP.
      */
     static boolean isLeftToPeer(Hook hook, ParsedPacket packet, Flow flow) {
         return hook == Hook.EGRESS
@@ -81,11 +75,8 @@ final class Output {
     }
 
     /**
-     * Returns the reason code for a packet to a link-local address.
-     *
-     * <p>Weir cannot itself forward a packet that has a VLAN tag, has IP options or exceeds the MTU. Normally the
-     * kernel forwards such packets, but it cannot find the right interface for a link-local address. So Weir drops
-     * them, with LINK_UNREACHABLE.
+     * Decides what happens to a packet for a link-local address. The kernel cannot route it, so Weir must either
+     * forward it directly or drop it.
      */
     private static Reason linkLocalReason(ParsedPacket packet, RouteModel route) {
         if (packet.tagged
@@ -104,10 +95,7 @@ final class Output {
         return rewrite.isReply() ? replyReason(packet, route, reason) : reason;
     }
 
-    /**
-     * Whether Weir can let the kernel route a packet first, and translate it afterwards at TC egress. This is
-     * impossible if the packet leaves through a tunnel, or through an interface without Weir's programs.
-     */
+    /** Whether a packet on this route can be translated later, at TC egress. */
     private static boolean isTranslatedLater(RouteModel route) {
         return switch (route.reason()) {
             case NOT_REDIRECTABLE -> false;

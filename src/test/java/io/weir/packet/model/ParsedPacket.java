@@ -175,7 +175,7 @@ final class ParsedPacket {
     private int parseFragmentHeader() {
         int fragmentField = frame.u16(l4Offset + 2);
         identification = frame.u32(l4Offset + 4);
-        // Accumulate the flags, because a packet with two fragment headers can be both a first and a later fragment.
+        // Use |= because a packet may have several fragment headers.
         isLaterFragment |= (fragmentField & 0xfff8) != 0;
         isFirstFragment |= (fragmentField & 0xfff8) == 0 && (fragmentField & 1) != 0;
         return 8;

@@ -16,10 +16,7 @@ final class ReplicaModel {
         this.state = state;
     }
 
-    /**
-     * Whether a reply from the target would match both this flow and a stored replica of another flow. That happens if
-     * the two flows have different VIPs, but the same client address, client port and target.
-     */
+    /** Whether this flow's replies would also match a different replicated flow. */
     boolean isAmbiguous(FlowRecord flow) {
         Flow reported = toReplica(flow);
         Flow existing = state.table.findReply(reported.replyKey(), Flow.REPLICATED, state.now);
@@ -42,10 +39,7 @@ final class ReplicaModel {
         return reported.age().toSeconds() * Setup.HZ;
     }
 
-    /**
-     * Adds a replica of a peer's flow. If this node already picked up the same connection mid-stream (state PICKED_UP),
-     * it takes over the flow at once.
-     */
+    /** Stores a peer's flow, and takes it over if this node is already forwarding that connection. */
     void put(NodeId owner, FlowRecord reported, SelectionModel selection, Setup setup) {
         if (putReplica(owner, reported, setup)
                 && state.table.findForward(PeerFlows.key(reported), Flow.PICKED_UP, state.now) != null) {
@@ -53,14 +47,7 @@ final class ReplicaModel {
         }
     }
 
-    /**
-     * Stores a replica of a peer's flow, and returns whether it was stored.
-     *
-     * <p>If this node has its own flow with the same key, only one of the two can stay. Flows with different targets
-     * are different connections, so the newer flow stays. Flows with the same target are one connection, which belongs
-     * to the node that saw its latest packet. However, this node never gives up that connection within two seconds of
-     * seeing a packet.
-     */
+    /** Stores a replica of a peer's flow. Returns false if there is no room or a conflicting flow takes precedence. */
     boolean putReplica(NodeId owner, FlowRecord reported, Setup setup) {
         Flow flow = toReplica(reported);
         flow.owner = owner;

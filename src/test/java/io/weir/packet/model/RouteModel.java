@@ -64,10 +64,7 @@ record RouteModel(Reason reason, Side side, Mac nextHopMac) {
         return side(address).equals(Optional.of(side)) && !isDeliveredLocally(address);
     }
 
-    /**
-     * Whether packets from this address may have a VLAN tag. True for hosts behind {@link Side#UNLINKED}, the test
-     * interface that stands in for a VLAN device.
-     */
+    /** Whether this address is on the test's simulated VLAN. */
     static boolean mayBeTagged(IpAddress address) {
         return side(address).filter(side -> side == Side.UNLINKED).isPresent() && !isDeliveredLocally(address);
     }
@@ -106,7 +103,7 @@ record RouteModel(Reason reason, Side side, Mac nextHopMac) {
     private static boolean isDeliveredLocally(IpAddress address) {
         if (address.family() == IpAddress.Family.V4) {
             long host = address.low() & 255;
-            return host == 254 || host == 255; // .254 is this host. Since Linux 5.14, only .255 is broadcast, not .0
+            return host == 254 || host == 255; // .254 is this host, .255 is broadcast
         }
         boolean forwards = !side(address).equals(Optional.of(Side.UNATTACHED));
         return address.low() == 0xfe || (address.low() == 0 && forwards);

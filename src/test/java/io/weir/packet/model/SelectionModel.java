@@ -58,10 +58,7 @@ final class SelectionModel {
         return Optional.empty();
     }
 
-    /**
-     * Returns the listener for the packet's VIP. If there is none, a packet without a VLAN tag falls back to the
-     * listener that matches any address on the ingress interface.
-     */
+    /** Finds the packet's listener, first by VIP and then by interface. */
     Optional<Listener> listener(ParsedPacket packet, Side side) {
         List<Listener> matching = setup.listeners().stream()
                 .filter(listener -> listener.port() == packet.destinationPort)

@@ -6,21 +6,14 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * Token buckets for rate limits, per client or per target. Tokens are scaled so that every refill is a whole number: a
- * limit of N connections per second adds N tokens per jiffy. One connection therefore costs as many tokens as there are
- * jiffies in a second.
- */
+/** Token buckets for rate limits. One connection costs {@code Setup.HZ} tokens, which avoids fractions. */
 final class TokenBucketModel<T> {
 
     private record Level(long tokens, long updatedAt) {}
 
     private final Map<T, Level> levels = new HashMap<>();
 
-    /**
-     * Whether the rate limit allows a new flow. If the limit counts connection attempts, this method charges the token
-     * bucket. If it counts completed handshakes, {@link #chargeHandshake} charges the bucket later.
-     */
+    /** Whether the rate limit allows a new flow. Takes a token only in ATTEMPTS mode. */
     boolean allowsNewFlow(T key, Optional<Rate> limit, boolean isTcp, long now) {
         if (limit.isEmpty() || limit.get().count() == Rate.Count.ATTEMPTS) {
             return take(key, limit, now);

@@ -84,12 +84,7 @@ final class TrafficGenerator {
         return halfSeconds[random.nextInt(halfSeconds.length)] * 0.5 + 0.002;
     }
 
-    /**
-     * Returns a random flow age in milliseconds, but never exactly one second.
-     *
-     * <p>A target's RST counts as a failure only in a flow's first second. The kernel's clock runs slightly ahead of
-     * the model's, so exactly at that limit the kernel and the model could disagree.
-     */
+    /** Returns a random flow age. Avoids exactly 1 s, a threshold at which the kernel and the model could disagree. */
     private int ageMillis() {
         int seconds = random.nextInt(20);
         return (seconds == 1 ? 20 : seconds) * 1000;
@@ -122,7 +117,7 @@ final class TrafficGenerator {
     enum UpdateType {
         PUT,
         REMOVE,
-        /** A second peer reports that it has also started to forward the same flow. */
+        /** The flow moves from one peer to another. */
         HAND_OVER,
         /** The peer that forwarded the flow has died, and this node takes the flow over. */
         CLAIM

@@ -16,7 +16,7 @@ final class Translation {
     private final Frame frame;
     private final boolean v4;
 
-    /** Starts the translation of a packet. It models the XDP program if {@code byXdp}, and otherwise the TC program. */
+    /** @param byXdp true to model XDP, false to model TC */
     Translation(ParsedPacket packet, boolean byXdp) {
         this.packet = packet;
         this.byXdp = byXdp;

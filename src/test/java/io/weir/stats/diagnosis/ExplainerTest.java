@@ -156,7 +156,7 @@ class ExplainerTest {
             192.0.2.80  | :source-addresses ["192.0.2.80"]                                | is the same on all nodes
             192.0.2.251 | :source-networks ["10.9.0.0/28"]                                | end when routers send them to another node
             """)
-    void explain_predicts_whether_full_nat_connections_survive_a_bgp_failover(
+    void the_failover_explanation_depends_on_the_source_address(
             String source, String settings, String text) {
         assertThat(new Node(FULL_NAT, BGP + CLUSTER + settings).explain("failover", TCP, CLIENT, Choice.HASH, source))
                 .singleElement()
@@ -164,9 +164,9 @@ class ExplainerTest {
                 .contains(text);
     }
 
-    /** Also checks that failover is not mentioned for {@code :per-datagram} UDP flows, which are not replicated. */
+    /** Per-datagram UDP flows are not replicated, so failover does not apply to them. */
     @Test
-    void the_explain_command_mentions_failover_only_for_full_nat_in_a_BGP_cluster() {
+    void the_failover_note_requires_full_nat_and_a_BGP_cluster() {
         assertThat(new Node(FULL_NAT, CLUSTER + ROUTED).explain("failover", TCP))
                 .isEmpty();
         assertThat(new Node(FULL_NAT, BGP + ROUTED).explain("failover", TCP)).isEmpty();
@@ -189,7 +189,7 @@ class ExplainerTest {
     }
 
     @Test
-    void explain_says_when_packets_are_translated_between_ipv4_and_ipv6() {
+    void the_explanation_mentions_translation_between_ipv4_and_ipv6() {
         Node node = new Node(FULL_NAT, "");
         assertThat(node.explain("source", TCP, "2001:db8:1::7", Choice.HASH, SOURCE))
                 .containsExactly("the target sees 10.9.0.1; packets are translated from IPv6 to IPv4");
@@ -199,7 +199,7 @@ class ExplainerTest {
     }
 
     @Test
-    void explain_mentions_fragmentation_only_for_ipv4_udp_in_full_nat_or_dsr_mode() {
+    void explain_mentions_fragmentation_only_where_it_applies() {
         Node node = new Node(FULL_NAT, "");
         assertThat(node.explain("size", UDP)).singleElement().asString().endsWith("is fragmented");
         assertThat(new Node(":mode :dsr :encapsulation :ipip", "").explain("size", UDP))
