@@ -12,7 +12,10 @@
 #include "select/pool.h"
 #include "unconfirmed.h"
 
-/* How many more Maglev slots to try if the selected target is unusable. */
+/*
+ * How many more Maglev slots to try if the selected target is unusable. Even if only 1% of the slots are usable, 128
+ * tries succeed 70% of the time.
+ */
 #define OTHER_SLOTS 128
 /* As a last resort, Weir tries a group's targets one by one. It gives up after this many. */
 #define OTHER_MEMBERS 16

@@ -30,6 +30,7 @@ static __always_inline enum flow_state confirmed_change(const struct scratch *sc
 /* Whether to leave the packet to TC. Changing a flow's state requires the VLAN tag, which some NICs hide from XDP. */
 static __always_inline bool must_defer_for_vlan(const struct scratch *scratch)
 {
+	/* Only a packet from the expected interface may change the state, and that interface may be a VLAN. */
 	return (state_of(scratch->word) != FLOW_ESTABLISHED || scratch->packet.tcp_flags & TCP_SYN_FIN_RST) &&
 	       hook_may_miss_vlan(&scratch->packet);
 }
@@ -51,6 +52,7 @@ static __always_inline void track_data(const struct scratch *scratch, struct flo
 	}
 	if (elapsed(flow->seen, jiffies()) < settings->hz)
 		return;
+	/* Packets still arrive, so either the RST was forged or a new connection has begun. */
 	if (flow->flags & FLOW_RESET)
 		confirmed_change(scratch, ON_DATA_AFTER_RST, 0);
 	flow->seen = jiffies();
@@ -104,6 +106,7 @@ static __always_inline bool needs_new_selection(const struct flow *flow, const s
 {
 	const struct settings *settings = settings_find();
 
+	/* Reusing the old target would bypass features such as retries, round robin and connection limits. */
 	return flow->flags & FLOW_RESET && service && (service->retries || is_pooled(service, settings));
 }
 
@@ -201,6 +204,7 @@ static __always_inline bool yields_to_own_server(hook_context *context, struct s
 	if (!mode_keeps_addresses(scratch->rewrite.mode) || (!opens && scratch->rewrite.hop.interface != HOP_STACK) ||
 	    !is_for_own_server(context, &scratch->packet))
 		return false;
+	/* Only a SYN ends the outdated flow. Otherwise the flow becomes idle, so the peer can take it over. */
 	if (opens)
 		confirmed_change(scratch, ON_END, 0);
 	return true;
@@ -267,6 +271,7 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 {
 	if (!(scratch->packet.tcp_flags & TCP_ACK))
 		return STEP_TRANSLATE;
+	/* If the client has reconnected without the VIP, end the old flow so that replies are not translated. */
 	if (is_direct_reply(context, &scratch->packet)) {
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
@@ -298,6 +303,7 @@ __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 		confirmed_change(scratch, ON_CLOSE, FLOW_RESET);
 		return refuse(scratch, REASON_HEADER_PENDING);
 	}
+	/* The SYN-ACK that blocked the client may have been a late duplicate, so later replies lift the block. */
 	if (!(flow->flags & FLOW_RESET) || packet->tcp_flags & TCP_RST)
 		return STEP_TRACK_CONFIRMED_REPLY;
 	if (flow->flags & FLOW_CLOSED_BY_TARGET)

@@ -37,7 +37,7 @@ static __always_inline bool is_unrelated_reply(hook_context *context, struct pac
 		return true;
 	/*
 	 * A target on this host also gets connections from other nodes. Its replies to those pass the egress hook, and
-	 * must be left alone.
+	 * must be left alone. Weir cannot reset a connection from the egress hook anyway.
 	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;

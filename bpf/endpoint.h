@@ -75,6 +75,7 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 {
 	struct packet *packet = &scratch->packet;
 
+	/* The servers of a full NAT listener may use any gateway, so a peer may never see their replies. */
 	return is_own_full_nat_reply(scratch) ||
 	       (hook_is_egress(packet) && scratch->entry.flow.state == FLOW_SHADOWED && is_from_own_address(packet) &&
 		!has_full_nat_listener(&scratch->entry) && leaves_by_gateway(context, packet) &&
@@ -99,6 +100,10 @@ static __always_inline bool is_for_own_server_inline(hook_context *context, cons
 		return same_address(packet->key.source, packet->key.destination);
 	if (settings_find()->no_server_macs)
 		return false;
+	/*
+	 * A backend normally delivers packets for the VIP to itself. So a backend's source MAC proves that Weir on that
+	 * backend forwarded the packet.
+	 */
 	__builtin_memcpy(key.vip, packet->key.destination, sizeof(key.vip));
 	__builtin_memcpy(key.mac, ethernet->h_source, sizeof(key.mac));
 	key.family = packet->family;

@@ -9,7 +9,10 @@
 
 #include "fast_syn.h"
 
-/* How often the slow path refreshes a flow record in :per-datagram mode. */
+/*
+ * How often the slow path refreshes a flow record in :per-datagram mode. The refresh also ends any flow from before the
+ * mode was enabled, which replies could otherwise keep alive in plain NAT.
+ */
 #define RENEWALS_PER_SECOND 4
 
 /* Packs a flow's forwarding fields into one word for comparison. This saves BPF stack space. */
@@ -165,6 +168,10 @@ __noinline int forward_datagram(hook_context *context, __u32 family)
 	if ((service->flags & SERVICE_MAY_DENY && is_denied(packet, (struct service *)service)) ||
 	    bypasses_listener(context, packet, service))
 		return SLOW_PATH;
+	/*
+	 * The client may still have a flow from before :per-datagram was enabled. Looking for that flow would cost
+	 * cache misses, so the fast path ignores it.
+	 */
 	return send_datagram(context, packet, scratch, service, settings);
 }
 

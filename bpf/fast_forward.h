@@ -16,7 +16,10 @@ enum fast_result {
 	FAST_TAKE_PORT = -2, /* the slow path must find a free NAT source port */
 	FAST_FLOW = -3, /* continue with the normal flow lookup */
 	FAST_REWRITE_FAILED = -4, /* the kernel has refused to resize the packet, so drop it */
-	/* Another CPU freed the flow during the rewrite. Drop the packet, because its addresses may be wrong. */
+	/*
+	 * Another CPU freed the flow during the rewrite. Drop the packet, because its addresses may be wrong. Working
+	 * on a copy of the flow would avoid the drop, but BPF has too few registers for a copy.
+	 */
 	FAST_FLOW_GONE = -5,
 };
 
@@ -185,6 +188,7 @@ static __always_inline bool found_is_unchanged(const struct found_flow *found, _
 {
 	const struct flow *flow = found->flow;
 
+	/* A CPU never reorders two reads of one address, so rereading these fields also orders the earlier reads. */
 	if (!is_x86())
 		digest += READ_ONCE(flow->target) + READ_ONCE(flow->mode) + READ_ONCE(flow->tunnel.family) +
 			  READ_ONCE(flow->tunnel.port);

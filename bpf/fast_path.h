@@ -41,7 +41,7 @@ static __always_inline bool has_partial_checksum(const struct packet *packet, co
 
 /*
  * Whether XDP may handle this frame. Call it before changing a flow or sending the packet. It is cheapest after the
- * flow lookup.
+ * flow lookup. There, the check overlaps with the cache miss on the flow's record.
  */
 static __always_inline bool is_for_xdp(hook_context *context, struct packet *packet, const void *frame,
 				       bool may_be_partial, const struct settings *settings)

@@ -100,8 +100,13 @@ __noinline bool quote_select_target(hook_context *context, struct scratch *scrat
 	error = scratch->packet.key;
 	scratch->packet.key = scratch->quote.key;
 	service = listener_find(&scratch->packet);
+	/* With direct server return, all nodes use the same hash, so hashing the quoted packet finds its target. */
 	if (service && (mode_needs_no_record(service) || service->flags & SERVICE_PER_DATAGRAM)) {
 		scratch->service = *service;
+		/*
+		 * With :per-datagram, any target may have sent the quoted packet. Errors are balanced like datagrams,
+		 * so repeated errors eventually reach every target.
+		 */
 		is_found =
 			!assign_target(scratch, settings) &&
 			(mode_needs_no_record(service) ? !mode_choose(context, scratch) :
@@ -134,6 +139,7 @@ static __always_inline void report_unreachable(hook_context *context, struct scr
 	__u8 no_neighbour = scratch->packet.family == FAMILY_V4 ? ICMP_HOST_UNREACHABLE : ICMPV6_ADDRESS_UNREACHABLE;
 	__u8 code = icmp ? icmp->code : ICMP_PORT_UNREACHABLE;
 
+	/* With "no route" or "host unreachable", the packet never reached the target, so neither is a refusal. */
 	if (code == ICMP_NO_ROUTE)
 		report_failed_flow(&scratch->entry, FAILURE_NO_TARGET, REASON_NO_ROUTE);
 	else
@@ -150,6 +156,7 @@ static __always_inline bool reports_harmful_mtu(hook_context *context, const str
 	const struct icmp_header *icmp = packet_at(context, scratch->packet.transport, sizeof(*icmp));
 	const __u8 family = scratch->packet.family;
 
+	/* The MTU is in icmp->rest. IPv4 uses only the low 16 bits (RFC 1191 section 4). */
 	return icmp && is_too_big(icmp, family) &&
 	       !mode_may_report_mtu(&scratch->rewrite, scratch->rewrite.direction == DIRECTION_FORWARD,
 				    bpf_ntohl(icmp->rest) & (family == FAMILY_V4 ? 0xffff : ~0u));

@@ -25,6 +25,7 @@
  */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {
+	/* A stored flow can become outdated after a reload, or when this host's address changes. */
 	return stored->target == fresh->target && stored->mode == fresh->mode &&
 	       flow_proxy(stored) == flow_proxy(fresh) &&
 	       (!(fresh->mode & MODE_HOST_SOURCE) || source_word(stored) == source_word(fresh));
@@ -61,6 +62,7 @@ static __always_inline enum step insert_datagram_record(struct flow_entry *entry
 	/* A reply must match only one record, so the new record replaces the old one. */
 	if (id >= 0)
 		remove_duplicate(id, flow_word(&entry->flow));
+	/* If an older flow that is not :per-datagram matches the same replies, the older flow keeps receiving them. */
 	return record_insert(entry) == INSERT_NO_SPACE ? STEP_REFUSE : STEP_TRANSLATE;
 }
 

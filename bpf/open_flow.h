@@ -139,9 +139,14 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 	movable = may_move(packet, &entry->flow);
 	served = entry->flow.target == chosen ||
 		 may_serve(packet, entry->flow.target, is_udp(packet) ? SERVES_DATAGRAMS : SERVES_NEW);
+	/* The client port may already reach this target through another VIP. If so, the flow needs another target. */
 	taken = movable && assignment_conflicts(scratch, entry->flow.target);
 	if (served && !taken && !(entry->flow.answered & ANSWERED_DIRECT) && !is_retry_due(scratch, settings))
 		return STEP_TRACK_UNCONFIRMED_REQUEST;
+	/*
+	 * ANSWERED_DIRECT means that this client port was connected to the target without the VIP. That connection may
+	 * have ended by now, so the flag is no reason to refuse the packet.
+	 */
 	scratch->reason = taken ? REASON_REPLY_TAKEN : served || !is_syn(packet) ? REASON_NONE : REASON_NO_TARGET;
 	if (movable)
 		return STEP_RESELECT;

@@ -132,6 +132,7 @@ __noinline bool trace_matches(bool is_handled)
 	if (difference || (filter->family && filter->family != ends->family) ||
 	    (filter->proxy != NO_PROXY && filter->proxy != ends->proxy))
 		return false;
+	/* A new connection has no target until Weir has processed the packet, so skip the target filter until then. */
 	return !filter->target_family || (!ends->target_port && !is_handled) ||
 	       (same_address(filter->target, ends->target) &&
 		(!filter->target_port || filter->target_port == ends->target_port));
@@ -140,6 +141,8 @@ __noinline bool trace_matches(bool is_handled)
 /*
  * Adds a reason code to the trace if its counter has changed since the last call. Call it before and after processing a
  * packet.
+ *
+ * The counters exist anyway, so this method costs nothing for untraced packets.
  */
 __noinline bool trace_sample_reason(__u32 reason)
 {

@@ -105,6 +105,8 @@ static __always_inline void note_announcement(const struct packet *packet, const
 	/*
 	 * Record the announcement only if its source MAC is not ours. A sender with our MAC gives the same ARP replies
 	 * as we do, so there is no conflict.
+	 *
+	 * A host with two interfaces in one network receives its own announcements.
 	 */
 	if (!is_local_mac(local_mac_key(ethernet->h_source, ANY_INTERFACE)))
 		bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
@@ -136,6 +138,7 @@ static __always_inline bool is_first_attempt(const struct packet *packet, const 
 	dropped = bpf_map_lookup_elem(&announcements, key);
 	if (!dropped || now - *dropped > announcement_age)
 		return !bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
+	/* Linux can send two requests at once for an IPv6 gateway; see rt6_probe() in the kernel. */
 	if (now - *dropped < settings->hz / 2)
 		return true;
 	set_origin(key, packet->interface, no_mac);
@@ -155,6 +158,7 @@ __noinline bool is_left_to_other_master(hook_context *context, struct packet *pa
 	struct announcement_key key = {};
 	enum resolution resolution;
 
+	/* The sender of a unicast request already uses this host's MAC, so never drop such a request. */
 	if (!packet || !ethernet || !settings->replicates || !(ethernet->h_dest[0] & 1) || packet->flags & PACKET_VLAN)
 		return false;
 	resolution = ethernet->h_proto == bpf_htons(ETH_P_ARP) ?

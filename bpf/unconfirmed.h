@@ -49,7 +49,12 @@ static __always_inline bool collides_with_direct(hook_context *context, struct p
 	return true;
 }
 
-/* Whether another CPU has marked the flow as established since our first lookup. */
+/*
+ * Whether another CPU has marked the flow as established since our first lookup.
+ *
+ * Weir searches the established flows first, and then the half-open flows. If a flow becomes established in between,
+ * both searches miss it.
+ */
 static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 {
 	return flow_find(entry, entry->direction, CONFIRMED) >= 0;
@@ -247,6 +252,7 @@ static __always_inline void note_unproven_reply(const struct packet *packet, str
 {
 	if (is_udp(packet) || packet->tcp_flags & TCP_RST || entry->flow.answered & ANSWERED_UNPROVEN)
 		return;
+	/* The flow stays half open, so that forged replies cannot fill the flow table. */
 	entry->flow.answered |= ANSWERED_UNPROVEN;
 	record_write(entry, HALF_OPEN);
 }

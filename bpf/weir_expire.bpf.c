@@ -98,6 +98,7 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
+	/* DSR flows always have ANSWERED_UNPROVEN set, so ignore the flag for them. */
 	return is_in(IN_HANDSHAKE, flow->state) && (!(flow->answered & ANSWERED_UNPROVEN) || flow->mode & MODE_DSR);
 }
 
@@ -124,6 +125,7 @@ static __always_inline void half_open_expire(__u32 id, const struct flow *flow, 
 {
 	const __u32 proxy = flow_proxy(flow), target = flow->target; /* read before the record is freed */
 	struct target_counters *counters = counters_of(target);
+	/* A flag in flow->answered means that the target may have answered, so count no timeout against the target. */
 	bool late = !flow->answered && (state_of(word) == FLOW_SYN_SENT || state_of(word) == FLOW_SYN_RECEIVED);
 	struct flow_entry *failed = load_if_failed(id) ? expiry_entry() : NULL;
 
@@ -172,6 +174,8 @@ __noinline int flow_examine(__u32 id)
 	/*
 	 * Read the timestamp exactly once, and after the state. Otherwise, if another CPU is closing the flow, we could
 	 * see the new state with the old timestamp and expire the flow too early.
+	 *
+	 * This pairs with track_close(), which writes the timestamp first and the state second.
 	 */
 	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
 	idle = elapsed(seen, now);
@@ -274,6 +278,10 @@ __noinline int bucket_examine(__u32 number)
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))
 			flow->created = now - MAX_AGE;
+		/*
+		 * Skip established flows with no flags and recent traffic. "timeout" covers only the global settings,
+		 * so skip nothing if a proxy may have its own timeouts.
+		 */
 		if (settings->proxy_options || flow_word(flow) >> 48 != FLOW_ESTABLISHED ||
 		    elapsed(flow->seen, now) > timeout)
 			flow_examine(flow_id(index, way));

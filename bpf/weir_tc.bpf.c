@@ -70,6 +70,7 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
  */
 static __always_inline int hand_over(hook_context *context)
 {
+	/* Before Linux 6.0, arm64 cannot make tail calls from a program that has BPF subprograms. */
 	if (is_x86() || bpf_core_enum_value_exists(enum bpf_func_id, BPF_FUNC_tcp_raw_gen_syncookie_ipv4))
 		bpf_tail_call(context, &hello_program, 0);
 	return drop(REASON_HELLO_DROPPED);
@@ -165,6 +166,7 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	if (step == STEP_REFUSE && scratch->reason == REASON_NOT_SERVICE)
 		step = check_translate(context, scratch);
 	if (step != STEP_REFUSE)
+		/* TC_ACT_UNSPEC lets the next TC program on this interface see the packet. */
 		return TC_ACT_UNSPEC;
 	if ((scratch->reason == REASON_NOT_IP || scratch->reason == REASON_PROTOCOL) &&
 	    is_left_to_other_master(context, &scratch->packet))

@@ -74,7 +74,10 @@ struct budget {
 };
 WEIR_ASSERT_SIZE(struct budget, 8);
 
-/* Identifies a rate limit on reports to user space. Each kind of failure has its own limit, and so do packet traces. */
+/*
+ * Identifies a rate limit on reports to user space. Each kind of failure has its own limit, and so do packet traces. A
+ * flood of one kind therefore cannot suppress the other reports.
+ */
 enum budget_number {
 	BUDGET_TRACE = FAILURE_KINDS,
 	BUDGETS,

@@ -202,7 +202,7 @@ WEIR_ASSERT_SIZE(struct flow, 64);
 
 /*
  * The target may have answered, but Weir cannot be sure. With direct server return, for example, Weir never sees the
- * replies.
+ * replies. The bit is also set by a reply on an unexpected interface, which may be forged.
  */
 #define ANSWERED_UNPROVEN 1
 /*
@@ -239,6 +239,7 @@ WEIR_ASSERT_SIZE(struct flow_addresses, 64);
  * even index.
  */
 struct flow_bucket {
+	/* The tags are stored next to the records, so both usually share a memory page. This saves a TLB miss. */
 	__u16 tag[FLOW_WAYS];	    /* a hash of the client's address and port; 0 if unused */
 	__u16 lru_clock;	    /* a logical clock that provides the values for lru_stamp */
 	__u8 inserts;		    /* counts insertions, so that a CPU can detect a concurrent insertion */

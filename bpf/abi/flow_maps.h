@@ -12,7 +12,7 @@
 /*
  * The flow table; see flow/table.h. Only the BPF programs write to it.
  *
- * BPF_F_MMAPABLE is set only to get page-aligned memory.
+ * BPF_F_MMAPABLE is set only to get page-aligned memory, so that no record straddles two cache lines.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

@@ -25,6 +25,7 @@ enum hello_outcome {
 	HELLO_ROUTED = 0,	/* a route matches the server name */
 	HELLO_UNKNOWN_NAME = 1, /* no route matches the server name */
 	HELLO_NO_NAME = 2,
+	/* With SERVICE_REJECT_UNNAMED, the next four outcomes reset the connection. */
 	HELLO_UNREADABLE = 3,	/* the ClientHello is malformed, or its server name lies beyond the buffer */
 	HELLO_NOT_TLS = 4,
 	HELLO_SILENT = 5,	/* the client sent no data before the timeout or before its FIN */

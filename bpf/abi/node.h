@@ -140,7 +140,7 @@ struct settings {
 	__u32 replicates;
 	/*
 	 * A hash filter for skipping unrelated traffic quickly. If an address hashes to a set bit, it is neither a VIP
-	 * nor a NAT source address.
+	 * nor a NAT source address. Removing a VIP does not set its bit again.
 	 */
 	__u32 no_vips[4];
 	__u32 source_rate; /* the limit on new connections per client and second, if SETTINGS_LIMIT_SOURCES is set */
@@ -192,7 +192,10 @@ WEIR_ASSERT_SIZE(struct settings, 320);
 /* A queue for IP fragments that arrive out of order; see output/fragment_queue.h. */
 struct waiting_line {
 	__u32 interface; /* the veth interface that fragments are sent to; 0: there is no queue */
-	/* The number of queued packets, whether or not they are fragments. */
+	/*
+	 * The number of queued packets, whether or not they are fragments. TCP segments also wait here until the target
+	 * acknowledges the PROXY header.
+	 */
 	__u32 fragments;
 	__u32 seen;	 /* when a fragment was last queued */
 };

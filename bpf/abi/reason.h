@@ -15,6 +15,7 @@
  * 1. The name.
  * 2. The number, which must never change.
  * 3. What happens to the packet. PASSED means that the kernel gets it, and TAKEN that SNI routing consumes it.
+ *    PASSED_REWRITTEN means that the kernel gets the translated packet, and routes it.
  *    DROPPED_ELSEWHERE means that it is dropped without a call to refuse().
  * 4. The severity on the dashboard: HARMLESS, WARN or BAD.
  * 5. The explanation for operators.

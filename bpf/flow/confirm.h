@@ -49,7 +49,10 @@ struct conflicts {
 	enum confirm_result result;
 	/* How many flows from this client port cannot be evicted. Hash collisions can inflate the count. */
 	__u32 unevictable;
-	/* The first 8 bytes and the id of the record to remove, if the result is CONFIRM_AFTER_CLEANUP. */
+	/*
+	 * The first 8 bytes and the id of the record to remove, if the result is CONFIRM_AFTER_CLEANUP. The 8 bytes let
+	 * the caller detect that the record was reused for another client.
+	 */
 	__u64 obsolete_word;
 	__u64 obsolete;
 };

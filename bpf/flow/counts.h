@@ -112,6 +112,7 @@ static __always_inline void count_traffic(struct target_counters *counters, __u3
 	else if (counters->proxies[1] == proxy)
 		traffic_add(&counters->proxy_traffic[1], direction, bytes);
 	else
+		/* This hash map lookup costs about 20 ns per packet. */
 		count_traffic_without_slot(proxy, target, direction, bytes);
 }
 
@@ -152,6 +153,7 @@ static __always_inline void count_handshake(struct target_counters *counters, __
 	counters->handshake_resets += event == HANDSHAKE_REFUSED;
 	counters->handshake_timeouts += event == HANDSHAKE_TIMED_OUT;
 	counters->early_resets += event == HANDSHAKE_THEN_RESET;
+	/* A target can fail for one proxy and work for another, for example on a different port. */
 	if (likely(counters->proxies[0] == proxy))
 		counters->proxy_handshakes[0].events[event]++;
 	else if (counters->proxies[1] == proxy)

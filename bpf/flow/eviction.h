@@ -101,6 +101,7 @@ static __always_inline __u64 preferred_way(const struct flow_bucket *bucket, con
 static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, const struct flow_entry *entry)
 {
 	const __u8 family = record_family(&entry->flow);
+	/* Lookups start at the hashed position and its neighbour, so prefer those two. */
 	const __u64 way = preferred_way(bucket, entry, family);
 
 	return is_free(bucket, way, family) ? (int)way : lru_victim(bucket, family == FAMILY_V6);
@@ -174,7 +175,9 @@ static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, co
 		bucket->tag[second] = TAG_V6_ADDRESSES;
 	}
 	lru_touch(bucket, way, entry->flow.state);
+	/* The first 8 bytes mark the slot as used. Writing them after the body hides partial records from readers. */
 	__sync_lock_test_and_set((__u64 *)flow, flow_word(&entry->flow));
+	/* Another CPU may have seen this slot as free. The changed counter makes that CPU choose again. */
 	bucket->inserts++;
 }
 

@@ -195,6 +195,7 @@ static __always_inline bool flow_find_fast(struct found_flow *found, struct flow
 	 */
 	way = second_way(found->id, expected);
 	found->id = flow_id(found->id >> WAY_BITS, way);
+	/* IPv6 flows miss their two preferred slots more often than IPv4 flows do. */
 	if (expected == FAMILY_V6)
 		bucket_prefetch(bucket, way, FAMILY_V6);
 	return match_short_key(found, &bucket->flows[way], key, direction) && state_of(found->word) != FLOW_REPLACED;

@@ -203,7 +203,10 @@ __noinline int port_search(struct port_key *key)
 #define TIME_WAIT_TICK_SECONDS 4
 #define TIME_WAIT_SECONDS 120 /* TIME-WAIT lasts 60 s on Linux and the BSDs, and 120 s on Windows */
 
-/* Returns the current time in ticks of TIME_WAIT_TICK_SECONDS. The value wraps after about two hours. */
+/*
+ * Returns the current time in ticks of TIME_WAIT_TICK_SECONDS. The value wraps after about two hours. A long-unused
+ * port may then briefly appear to be in TIME-WAIT again.
+ */
 static __always_inline __u32 time_wait_clock(const struct settings *settings)
 {
 	return bpf_jiffies64() / (TIME_WAIT_TICK_SECONDS * settings->hz) & ((1 << TIME_WAIT_CLOCK_BITS) - 1);

@@ -63,6 +63,7 @@ static __always_inline bool probe_if_due(__u32 id, struct flow *flow, const stru
 {
 	__u32 left = flow->probes & PROBES_LEFT;
 
+	/* The expiry timer may visit a flow several times per second, so space the probes to avoid a burst. */
 	if (!left || elapsed(flow->seen, jiffies()) < (PROBE_TRIES + 1 - left) * settings->hz)
 		return false;
 	flow->probes--;

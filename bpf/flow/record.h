@@ -352,6 +352,10 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
  */
 static __always_inline __u32 existing_states(const struct flow *flow)
 {
+	/*
+	 * Another CPU may have just created and confirmed the same UDP flow. A second record could get a different
+	 * target or source port.
+	 */
 	return flow->protocol == IPPROTO_UDP ? HALF_OPEN | CONFIRMED : HALF_OPEN;
 }
 

@@ -271,6 +271,7 @@ __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event eve
 	struct flow *flow = states ? flow_at(id) : NULL;
 	int open_delta = (int)(states >> 17 & 1) - (int)(states >> 16 & 1);
 
+	/* If several CPUs end a flow at once, only the CPU that changed the state updates the counters. */
 	if (flow && (before != after || open_delta))
 		account_change(id, flow, before, after, open_delta,
 			       event != ON_ADOPT_ENDED && event != ON_MOVED_TO_PEER);
@@ -281,7 +282,10 @@ __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event eve
 	return before;
 }
 
-/* Whether Weir aborted this TCP flow while the connection was still open. */
+/*
+ * Whether Weir aborted this TCP flow while the connection was still open. Weir keeps the record, so that the
+ * connection's next packet does not create a new flow.
+ */
 static __always_inline bool was_deleted(const struct flow *flow, __u64 word)
 {
 	return state_of(word) == FLOW_REPLACED &&

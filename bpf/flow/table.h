@@ -180,6 +180,7 @@ static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16
 	const __u64 each = 0x0001000100010001ULL;
 	__u64 ways = 0;
 
+	/* For speed, compare four tags at once. As a side effect, the slot after a true match may also match. */
 #pragma unroll
 	for (int i = 0; i < 8; i++) {
 		__u64 differences = four[i] ^ tag * each;
@@ -200,6 +201,7 @@ static __always_inline __u64 first_way(__u64 ways)
 	below -= below >> 1 & 0x5555555555555555ULL;
 	below = (below & 0x3333333333333333ULL) + (below >> 2 & 0x3333333333333333ULL);
 	bit = ((below + (below >> 4)) & 0x0f0f0f0f0f0f0f0fULL) * 0x0101010101010101ULL >> 56;
+	/* In the mask, slot p has bit 16 * (p % 4) + p / 4. */
 	return way_of((bit & 7) * 4 + (bit >> 4));
 }
 

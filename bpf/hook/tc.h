@@ -129,6 +129,7 @@ __noinline bool prepare_other_family(hook_context *context, struct packet *packe
 		return false;
 	if (packet->family == FAMILY_V6)
 		return !is_fragment(packet) || final_fragment_header(context, packet);
+	/* IPv6 requires a UDP checksum. A missing checksum can be computed only for an unfragmented datagram. */
 	return !lacks_udp_checksum(context, packet) ||
 	       (!is_fragment(packet) && complete_checksum(context, packet, true));
 }

@@ -58,6 +58,7 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	 * packets come back through a peer. Without source NAT, the kernel would drop them as spoofed.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
+		/* A loopback client's packets never leave this host, so that client needs no source NAT. */
 		return same_address(target->address, client) && !address_is_loopback(target->family, client);
 	return flags & SERVICE_FULL_NAT || !nat_can_answer(target, client) || is_in_network_of(target, client);
 }
@@ -93,7 +94,9 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	/* Use the VIP as the source address if the target is in the VIP's subnet or on this host. */
 	if (!crosses &&
 	    (is_in_network_of(target, entry->addresses.vip) ||
+	     /* A local target has no route to take a source address from. */
 	     (may_be_local && is_on_this_host((struct target *)target))) &&
+	    /* A wildcard listener accepts any destination, so check that the address belongs to this host. */
 	    (service->flags & SERVICE_HAS_VIP || is_own_address(flow->family, entry->addresses.vip))) {
 		flow->source = SOURCE_VIP;
 		return REASON_NONE;
@@ -188,6 +191,7 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 	if (!is_full_nat(&entry->flow) || !(packet->tcp_flags & TCP_RST) || entry->flow.state != FLOW_SYN_SENT ||
 	    entry->flow.answered & ANSWERED_RESET)
 		return false;
+	/* Keeping the flow lets the next SYN use the same NAT port, which the RST has just freed on the target. */
 	entry->flow.answered |= ANSWERED_RESET;
 	record_write(entry, HALF_OPEN);
 	return true;

@@ -180,6 +180,7 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
  */
 static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
 {
+	/* IPv6 already has a minimum MTU, so flows translated between IPv4 and IPv6 need no check. */
 	return !to_target || (rewrite->mode & (MODE_FULL_NAT | MODE_CROSS_FAMILY)) != MODE_FULL_NAT ||
 	       mtu >= SHARED_MTU_MIN;
 }

@@ -17,6 +17,7 @@
  */
 static __always_inline bool nat_can_answer(const struct target *target, const __be32 *client)
 {
+	/* A target with the client's own address would deliver the replies to itself, bypassing Weir. */
 	return address_is_loopback(target->family, client) ? address_is_loopback(target->family, target->address) :
 							     !same_address(target->address, client);
 }
@@ -59,7 +60,10 @@ static __always_inline void nat_icmp_rewrite(struct rewrite *rewrite, const stru
 	rewrite->source.address_delta = 0;
 }
 
-/* Records a client's FIN on a flow that is not established yet. Returns true if a FIN was recorded. */
+/*
+ * Records a client's FIN on a flow that is not established yet. Returns true if a FIN was recorded. Without the record,
+ * the flow would later be established as if the client had never closed.
+ */
 static __always_inline bool nat_note_early_fin(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry)
 {
@@ -148,6 +152,7 @@ static __always_inline bool nat_reply_confirms(hook_context *context, const stru
 	else if (packet->tcp_flags & TCP_FIN && is_guest)
 		half_open_change(entry, ON_GUEST_FIN);
 	else
+		/* Data or a plain ACK proves that the target has the connection, even if Weir saw no handshake. */
 		return true;
 	return false;
 }

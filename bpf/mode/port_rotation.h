@@ -55,6 +55,10 @@ static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 {
 	const __u32 mask = covering_mask(last + 1) >> 1;
 
+	/*
+	 * The reversible hash needs a power-of-two range, so each round hashes only 0 to "mask". The round then
+	 * reverses the whole range, so that the next round hashes the remaining numbers.
+	 */
 #pragma unroll
 	for (int round = 0; round < 4; round++) {
 		const __u32 mixed = (number + (secret >> 6 * round)) * 0x9e35 & mask;

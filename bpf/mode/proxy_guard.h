@@ -69,7 +69,10 @@ static __always_inline bool may_be_closed(const struct flow *flow, bool has_data
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
-	/* Both ends have sent a FIN. Block further data if the target's socket may be gone. */
+	/*
+	 * Both ends have sent a FIN. Block further data if the target's socket may be gone. A new SYN from the client
+	 * (FLOW_REOPENING) also removes the socket, by ending its TIME-WAIT.
+	 */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
 	    (!(flow->answered & GUARD_FIN_TRUSTED) || flow->flags & (FLOW_CLOSED_BY_TARGET | FLOW_REOPENING)))
 		return true;
@@ -105,7 +108,7 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
 		 * Trust the first FIN if we know its sequence number. If the target has already closed, we do not need
-		 * the number.
+		 * the number. A target that closes first keeps its socket in TIME-WAIT, which is safe.
 		 */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
@@ -144,6 +147,7 @@ static __always_inline bool shadow_awaits_reply(struct flow_entry *entry, const 
 {
 	struct flow *flow = &entry->flow;
 
+	/* An old flow's SYN cookie has expired and cannot open a new connection, so no probe is needed. */
 	if (age_seconds(flow, settings) >= TARGET_COOKIE_SECONDS)
 		return false;
 	if (flow->answered)
@@ -176,6 +180,7 @@ __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch
 		return true;
 	if (entry->flow.state == FLOW_SHADOWED)
 		return !(flags & TCP_RST) && shadow_awaits_reply(entry, settings);
+	/* may_open_connection() needs the client's FIN and RST flags. No other code records them for a FLOW_GUEST. */
 	if (flags & (TCP_FIN | TCP_RST)) {
 		entry_apply(entry, ON_FLAGS, flags & TCP_RST ? FLOW_RESET : FLOW_FIN_CLIENT);
 		record_write(entry, GUESTS);

@@ -66,7 +66,10 @@ static __always_inline __u32 header_shift_packet(hook_context *context, const st
 	return tcp->ack ? sequence_add(&tcp->ack_seq, rewrite->header_shift) : 0;
 }
 
-/* Restores the client's original sequence number inside an ICMP error. Returns the checksum delta. */
+/*
+ * Restores the client's original sequence number inside an ICMP error. Returns the checksum delta. The client would
+ * ignore an error that quotes the wrong number.
+ */
 static __always_inline __u32 header_shift_quote(hook_context *context, const struct quote *quote,
 						const struct rewrite *rewrite)
 {

@@ -24,7 +24,7 @@
 
 /*
  * The maximum number of source ports to try for a new flow. It is high because a busy target can have most ports in
- * TIME-WAIT.
+ * TIME-WAIT. Such a port accepts a random sequence number at most half the time.
  */
 #define PORT_TRIES 64
 #define FRESH_TRIES 8 /* after this many tries, settle for a recently used port */
@@ -90,6 +90,10 @@ static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u3
 
 	if (!is_in_time_wait(slot, settings))
 		return PORT_FRESH;
+	/*
+	 * "ahead" counts steps of 128 MiB. The old connection may have sent more data after its sequence number was
+	 * stored, so one step is not enough.
+	 */
 	return ahead >= 2 && ahead < TIME_WAIT_SEQUENCES / 2 ? PORT_TIME_WAIT : PORT_MAY_COLLIDE;
 }
 
@@ -124,6 +128,10 @@ __noinline bool collides_with_listener(struct flow_entry *entry)
 
 	if (!entry || !may_be_in_range(entry->flow.source_port))
 		return true;
+	/*
+	 * Avoiding a listener's port range on every address could leave too few ports. So avoid the range only on the
+	 * listener's own VIP.
+	 */
 	source_address(source, &entry->flow, entry->addresses.vip, 4);
 	return listener_at(source, entry->flow.source_port, entry->flow.protocol, translated_family(&entry->flow));
 }

@@ -74,10 +74,19 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)
 {
+	/*
+	 * Weir cannot probe the target of a DSR flow that was taken over from a peer. A wide margin is safe, because
+	 * such a flow is still forwarded if it is wrongly marked as closed.
+	 */
 	bool is_inherited_dsr = flow->mode & MODE_DSR && flow->probes & PROBE_INHERITED;
+	/*
+	 * In full NAT with BGP, the answer to a probe is routed to the peer, so probes fail. A wide margin is safe,
+	 * because an earlier connection rarely has the same random port or sequence offset.
+	 */
 	__u32 margin = is_inherited_dsr || has_random_translation(flow) ? MAX_REPORT_DELAY_SECONDS * settings->hz :
 									  settings->hz / 2;
 
+	/* The 0.5 s margin sometimes rejects a valid report. Keepalive probes then detect the close later. */
 	return order->age <= elapsed(flow->created, now) + margin;
 }
 

@@ -30,7 +30,12 @@ static __always_inline bool may_be_same_age(const struct flow_order *order, cons
 	return elapsed(flow->created, entry->flow.seen) <= order->age + MAX_REPORT_DELAY_SECONDS * settings->hz;
 }
 
-/* Whether we saw the client close a DSR connection that the peer still considers open. */
+/*
+ * Whether we saw the client close a DSR connection that the peer still considers open.
+ *
+ * If so, this node must keep the flow until the peer learns of the close. Plain NAT needs no such check, because the
+ * peer detects the close with a keepalive probe.
+ */
 static __always_inline bool peer_missed_close(const struct flow_order *order, const struct flow *flow,
 					      const struct flow_entry *entry, const struct settings *settings)
 {
@@ -41,6 +46,8 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 /*
  * Whether we have already seen this full NAT connection close. If so, the caller must ignore the peer's report that it
  * is open.
+ *
+ * Both flows use the same NAT port, so storing the peer's flow would evict ours before the peer learns of the close.
  */
 static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
 					    const struct settings *settings)
@@ -76,6 +83,7 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 		return is_closing_here(order, entry, settings) ? ORDER_KEPT : ORDER_DONE;
 	idle = elapsed(flow->seen, jiffies());
 	if (!is_same_connection(id, entry)) {
+		/* The client has reused its port, so the newer connection wins. */
 		if (elapsed(flow->created, entry->flow.seen) < order->age)
 			return ORDER_KEPT;
 	} else if (idle < order->idle || idle < 2 * settings->hz || peer_missed_close(order, flow, entry, settings)) {

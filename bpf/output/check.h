@@ -35,6 +35,10 @@ static __always_inline bool check_owns(hook_context *context, const struct packe
 		check->sequence = tcp->seq;
 		check->has_begun = true;
 	}
+	/*
+	 * A check's map entry outlives its socket, to translate the last packets. Meanwhile, the kernel may give the
+	 * port to another connection.
+	 */
 	if (tcp && is_syn(packet) && check->sequence != tcp->seq)
 		check->has_ended = true;
 	return check->has_begun && !check->has_ended;

@@ -41,6 +41,7 @@ static __always_inline bool shrink_segments(hook_context *context, const struct 
 	__u32 headers = packet->transport - packet->network + packet->transport_length;
 	int excess = min_u32(headers + packet->gso_size - mtu, ADJUST_ROOM_MAX);
 
+	/* Inserting bytes lowers gso_size by the same amount. The second call removes the bytes, but keeps gso_size. */
 	return mtu > headers && !bpf_skb_adjust_room(context, excess, BPF_ADJ_ROOM_NET, 0) &&
 	       !bpf_skb_adjust_room(context, -excess, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO);
 }
@@ -59,7 +60,11 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_SIZE] = (min_u32(mtu, ANSWER_LENGTHS) - header) & -FRAGMENT_UNIT;
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
-	/* Make the packet look like a fragment, so that our XDP program leaves it alone when we re-inject it. */
+	/*
+	 * Make the packet look like a fragment, so that our XDP program leaves it alone when we re-inject it.
+	 *
+	 * Generic XDP sees the packet before TC does, and cannot read the mark in skb->cb.
+	 */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;
 		ip->check = checksum_apply(ip->check, IPV4_MORE_FRAGMENTS);

@@ -126,6 +126,7 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 	long result = bpf_fib_lookup(context, fib, sizeof(*fib), 0);
 	const struct settings *settings = settings_find();
 
+	/* A full NAT host may disable forwarding to keep clients from reaching the targets directly. */
 	if (result != BPF_FIB_LKUP_RET_FWD_DISABLED || !settings->route_interface)
 		return result;
 	fib->ifindex = settings->route_interface;
@@ -141,6 +142,7 @@ __noinline bool is_local_source(hook_context *context, struct packet *packet, st
 		return false;
 	if (is_own_address(packet->family, rewrite->source.address))
 		return true;
+	/* is_own_address() misses addresses that were added while the daemon was stopped, so check the routes too. */
 	fib_begin(&fib, packet, packet->family);
 	__builtin_memcpy(fib.ipv6_dst, rewrite->source.address, sizeof(fib.ipv6_dst));
 	return fib_lookup(context, &fib) == BPF_FIB_LKUP_RET_NOT_FWDED;

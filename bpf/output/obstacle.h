@@ -20,6 +20,7 @@ static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
  */
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {
+	/* The kernel would look for the target on the incoming interface, so these packets must be dropped. */
 	if (exceeds_mtu(packet, hop->mtu) || has_inner_vlan_tag(packet) || packet->flags & PACKET_OPTIONS)
 		return REASON_LINK_UNREACHABLE;
 	return packet->ttl <= 1 ? REASON_TTL_EXCEEDED : REASON_LINK_LOCAL;
@@ -57,6 +58,9 @@ static __always_inline bool may_fragment(const struct packet *packet)
 /*
  * Checks the route, TTL and MTU of a packet that Weir must forward without the kernel's help (full NAT or DSR). Returns
  * the problem, or REASON_NONE.
+ *
+ * The kernel would not forward such a packet: in full NAT the source is a local address, and in DSR the destination is
+ * still the VIP.
  */
 static __always_inline enum reason obstacle_without_stack(const struct packet *packet, const struct rewrite *rewrite)
 {

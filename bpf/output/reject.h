@@ -55,6 +55,7 @@ static __always_inline bool may_answer(hook_context *context, const struct packe
  */
 static __always_inline __u32 answer_bound(__u32 length)
 {
+	/* A range check is not enough, because older verifiers forget its result when the register is copied. */
 	length -= sizeof(struct iphdr);
 	barrier_var(length);
 	length &= ANSWER_LENGTHS - 1;
@@ -225,6 +226,7 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 		return true;
 	popped->protocol = context->vlan_present ? context->vlan_proto : ethernet->h_proto;
 	popped->tag = context->vlan_present ? context->vlan_tci : bpf_ntohs(inside->tag);
+	/* One pop is enough for two tags, because the kernel then moves the inner tag to the skb's metadata. */
 	return !bpf_skb_vlan_pop(context);
 }
 
@@ -304,6 +306,7 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {
+	/* Linux shrinks a local client's packets only if the reported MTU is below the MTU of the VIP's interface. */
 	return packet->family == FAMILY_V6 && (packet->interface == LOOPBACK_INTERFACE || hop->mtu < IPV6_MINIMUM_MTU) ?
 		       IPV6_MINIMUM_MTU :
 		       hop->mtu;

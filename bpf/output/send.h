@@ -71,8 +71,10 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
 		count_reason(REASON_NO_ROUTE); /* the route was removed after the packet's earlier route lookup */
 		return rewrite->mode & MODE_CROSS_FAMILY ? TC_ACT_SHOT : TC_ACT_UNSPEC;
 	}
+	/* Without an explicit next hop, the kernel would route the packet as if this host had generated it. */
 	next.nh_family = fib.family;
 	__builtin_memcpy(next.ipv6_nh, fib.ipv6_dst, sizeof(next.ipv6_nh));
+	/* The kernel queues up to unres_qlen_bytes of packets for an unresolved neighbour, and drops the rest. */
 	return bpf_redirect_neigh(fib.ifindex, &next, sizeof(next), 0);
 }
 
@@ -88,6 +90,7 @@ static __always_inline bool needs_loopback(hook_context *context, struct packet 
 		return true;
 	if (packet->interface == LOOPBACK_INTERFACE)
 		return false;
+	/* IPv6 has no equivalent of route_localnet, so ::1 is valid only on loopback (RFC 4291 section 2.5.3). */
 	return (rewrite->direction == DIRECTION_FORWARD && packet->family == FAMILY_V6 &&
 		address_is_loopback(FAMILY_V6, rewrite->destination.address)) ||
 	       is_local_source(context, packet, rewrite);

@@ -21,6 +21,7 @@ static __always_inline __u16 mtu_before_translation(const struct packet *packet,
 {
 	if (packet->family == FAMILY_V6)
 		return min_u32(mtu + IP_HEADER_DIFFERENCE, 0xffff);
+	/* An IPv4 sender may rely on routers to fragment. IPv6 routers never do, so use the minimum IPv6 MTU. */
 	if (allows_fragmentation(packet))
 		mtu = min_u32(mtu, IPV6_MINIMUM_MTU);
 	return mtu - IP_HEADER_DIFFERENCE - (is_fragment(packet) ? sizeof(struct ipv6_fragment) : 0);
@@ -43,6 +44,7 @@ static __always_inline bool translate_transport(hook_context *context, const str
 {
 	if (packet->flags & PACKET_LATER_FRAGMENT)
 		return true;
+	/* Apart from the addresses, the IPv4 and IPv6 pseudo headers have the same checksum. */
 	if (!rewrite_ports(context, packet->transport, &rewrite->source, &rewrite->destination) ||
 	    !hook_fix_checksum(context, packet, rewrite_address_delta(rewrite),
 			       rewrite_port_delta(rewrite) + mode_delta))

@@ -70,6 +70,10 @@ __noinline enum reason fragment_load_ports(struct packet *packet)
 {
 	const struct fragment *fragment = packet ? fragment_find(packet) : NULL;
 
+	/*
+	 * Ports are stored even for datagrams that are not load balanced. So a missing entry means that the first
+	 * fragment is late, or has taken another path.
+	 */
 	if (!packet || !fragment || !fragment->destination_port)
 		return REASON_FRAGMENT_UNKNOWN;
 	packet->key.source_port = fragment->source_port;

@@ -167,6 +167,7 @@ static __always_inline int quote_rewrite(hook_context *context, const struct pac
 	/* An IPv4 address change does not affect the ICMP checksum, because the IP header checksum cancels it out. */
 	__u32 delta = packet->family == FAMILY_V6 ? transport_delta : header_delta;
 
+	/* The quoted packet travelled in the opposite direction to the error, so swap source and destination. */
 	if (!rewrite_network(context, packet->family, quote->network, &rewrite->destination, &rewrite->source, false) ||
 	    !rewrite_ports(context, quoted_transport(quote), &rewrite->destination, &rewrite->source))
 		return -1;

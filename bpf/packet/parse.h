@@ -317,6 +317,7 @@ static __always_inline bool has_plain_headers(const void *frame, enum family fam
 {
 	struct packet packet = {};
 
+	/* Packets with loopback addresses are excluded, because output/guard.h must check them. */
 	if (!(family == FAMILY_V4 ? is_plain_ipv4(frame + ETH_HLEN) : is_plain_ipv6(frame + ETH_HLEN)))
 		return false;
 	read_plain_headers(&packet, frame, family);

@@ -68,6 +68,10 @@ static __always_inline __u32 append_group(struct answer *answer, __u32 at, __u32
 {
 	if (!(elided >> index & 1))
 		return append_number(at, index ? ':' : 0, group, 16);
+	/*
+	 * The first elided group writes one colon of "::", and the next normal group writes the other. If the address
+	 * ends in "::", group 7 writes the second colon.
+	 */
 	return index == 7 || !(elided << 1 >> index & 1) ? append_byte(answer, at, ':') : at;
 }
 

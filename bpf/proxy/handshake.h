@@ -24,7 +24,11 @@
 #include "output/reverse_path.h"
 #include "proxy/segment.h"
 
-/* The rate limit for retransmitting a flow's PROXY header. */
+/*
+ * The rate limit for retransmitting a flow's PROXY header.
+ *
+ * A client's retransmissions are at least 200 ms apart, so this limit does not delay recovery from packet loss.
+ */
 #define HEADERS_PER_SECOND 10
 
 /*
@@ -133,6 +137,7 @@ static __always_inline void end_earlier_flows(struct scratch *scratch)
 	int id = flow_find(&scratch->entry, DIRECTION_REPLY, CONFIRMED | SHADOWED);
 	const struct flow *flow = id < 0 ? NULL : flow_at(id);
 
+	/* The target has just accepted a new SYN, so the older connection no longer exists there. */
 	if (flow)
 		remove_obsolete(id, flow_word(flow));
 }
@@ -186,6 +191,10 @@ static __always_inline enum step hook_track_header(hook_context *context, struct
 		return is_later_fragment ? STEP_TRANSLATE : track_reply_before_header(context, scratch);
 	if (!is_later_fragment)
 		return track_request_before_header(context, scratch);
+	/*
+	 * A client could send a first fragment during its previous connection, and the other fragments now. The target
+	 * would reassemble them, and read the client's data as the PROXY header.
+	 */
 	return scratch->entry.flow.answered & ANSWERED_DELIVERED ? STEP_TRANSLATE :
 								   refuse(scratch, REASON_HEADER_PENDING);
 }

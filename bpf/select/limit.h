@@ -152,6 +152,10 @@ __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool sour
 
 	if (!entry)
 		return REASON_NONE;
+	/*
+	 * Several CPUs can pass this check at once, and each adds a connection. With the PROXY protocol, SNI routes or
+	 * UDP, a flow is counted some time after its check, so the target may fill up in between.
+	 */
 	if (is_target_full(entry->flow.target, settings))
 		return REASON_TARGET_FULL;
 	if (settings->flags & SETTINGS_LIMIT_SOURCES && settings->flags & SETTINGS_PROVEN_SOURCES &&

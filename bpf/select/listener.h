@@ -113,7 +113,8 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 	 * Assume that a packet on lo is for this host, so that local clients can use a new VIP at once. Exclude
 	 * loopback addresses, because a target may listen there.
 	 *
-	 * The assumption is wrong if another host's address is routed to lo.
+	 * The assumption is wrong if another host's address is routed to lo. In that case, remove :local-clients, list
+	 * "lo" in :interfaces, and use :xdp-mode :auto or :tc.
 	 */
 	if (service_flags & SERVICE_LOCAL_CLIENTS && packet->interface == LOOPBACK_INTERFACE &&
 	    !address_is_loopback(packet->family, packet->key.destination))

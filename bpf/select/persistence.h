@@ -126,6 +126,7 @@ __noinline int search_by_client(struct packet *packet, struct service *service, 
 	if (!packet || !service || !choice)
 		return 0;
 	persistence_key_set(&key, &service->options, packet->family, packet->key.source);
+	/* A new client has no entry in the persistence table yet, so the table cannot keep its connections together. */
 	choice->slot = prefix_slot(packet, key.client, choice->slice.size, settings);
 	return 0;
 }

@@ -147,6 +147,10 @@ static __always_inline __u64 *datagram_counter(const struct packet *packet, cons
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice, const __u64 *turn)
 {
+	/*
+	 * If the fast path cannot reach the selected target, the slow path selects again. With a random number, that
+	 * target would get less than its share of the traffic.
+	 */
 	const __u64 number = turn ? READ_ONCE(*turn) : hash_mix(choice->slot, packet->identification);
 
 	choice->has_turn = turn != NULL;

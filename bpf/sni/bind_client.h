@@ -133,11 +133,21 @@ static __always_inline bool blocks_foreign(const struct hello *hello, const stru
 enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the cookie is valid, and the segment opens a new connection */
-	/* The segment is out of order, so its cookie cannot be checked reliably. Weir drops it. */
+	/*
+	 * The segment is out of order, so its cookie cannot be checked reliably. Weir drops it.
+	 *
+	 * A first segment must match one exact sequence number, but a later segment may match any of HELLO_ROOM
+	 * numbers.
+	 */
 	COOKIE_LATER_SEGMENT,
 };
 
-/* Whether the target may already have closed its socket. */
+/*
+ * Whether the target may already have closed its socket.
+ *
+ * A segment from the same client port may then belong to a new connection. If Weir forwarded that segment on the old
+ * flow, the target would answer with an RST.
+ */
 static __always_inline bool target_may_have_closed(const struct flow *flow)
 {
 	return flow->state == FLOW_CLOSING || flow->state == FLOW_GUEST_CLOSING || flow->flags & FLOW_RESET;
@@ -163,7 +173,10 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
-	/* The client is still using its old connection, so clear FLOW_REOPENING. */
+	/*
+	 * A new connection would still be within its first HELLO_ROOM bytes. Beyond that, the client is using its old
+	 * connection, so clear FLOW_REOPENING. After a FIN or RST, the segment may just be late, so keep the flag.
+	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
 	if (flow && !(flow->flags & FLOW_REOPENING && target_may_have_closed(flow)))
@@ -237,6 +250,8 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	/*
 	 * If this packet has no IP options, use a clone of it to drive the SNI timeouts. A BPF timer would not do,
 	 * because it cannot send packets. See tick.h.
+	 *
+	 * The clone is the template for the segments sent on a timeout, so it must have no IP options.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);
@@ -260,6 +275,9 @@ static __always_inline void time_out_handshake(struct flow_entry *entry, const s
 {
 	if (!record_peek(entry, DIRECTION_FORWARD, IN_HANDSHAKE))
 		return;
+	/*
+	 * Each retransmitted SYN has restarted the timeout. Without backdating, the flow would delay a target's drain.
+	 */
 	entry->flow.seen = jiffies() - half_open_timeout(settings, &entry->flow) - 1;
 	record_write(entry, IN_HANDSHAKE);
 }

@@ -37,7 +37,11 @@ static __always_inline bool acknowledges_syn(struct scratch *scratch, const stru
 	return binding->in.acknowledgment + header_length(&scratch->entry) == hello->first;
 }
 
-/* Whether there are bytes that only Weir can retransmit: a PROXY header, or client data that Weir has acknowledged. */
+/*
+ * Whether there are bytes that only Weir can retransmit: a PROXY header, or client data that Weir has acknowledged.
+ *
+ * If so, the flow must stay half open until the target has acknowledged those bytes.
+ */
 static __always_inline bool has_pending_bytes(const struct hello *hello, const struct flow *flow)
 {
 	return hello->owed || flow->mode & MODE_PROXY;

@@ -31,6 +31,7 @@
  */
 static __always_inline __u32 cookie_mss(__u32 cookie)
 {
+	/* 48 is the smallest MSS that Linux sends. */
 	const __u64 small = 48 | 512ULL << 16 | 1140ULL << 32 | 1220ULL << 48;
 	const __u64 large = 1340 | 1400ULL << 16 | 1440ULL << 32 | 1460ULL << 48;
 
@@ -55,6 +56,7 @@ static __always_inline __u32 cookie_period(__u32 hello_timeout, const struct set
 {
 	__u32 least = COOKIE_SECONDS * settings->hz;
 
+	/* If the final ACK was lost or the connection was evicted, only the cookie can validate the ClientHello. */
 	return hello_timeout > least ? hello_timeout : least;
 }
 

@@ -233,6 +233,7 @@ __noinline bool hello_buffer(hook_context *context, struct hello *hello, struct 
 	if (segment->flags & TCP_FIN && to <= HELLO_ROOM)
 		hello->fin = to + 1;
 	to = min_u32(to, HELLO_ROOM);
+	/* Never overwrite bytes that the parser may already have read. */
 	from = begins > hello->spans[0].to ? begins : hello->spans[0].to;
 	if (from >= to)
 		return true;

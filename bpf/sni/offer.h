@@ -49,6 +49,7 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 {
 	__u32 offered = offered_mss(learnt, hello->arrival.family, settings);
 
+	/* Learning from an echoed MSS would let one client lower the MSS for all clients. */
 	if (mss >= hello->client_mss || mss >= mss_of(ETH_DATA_LEN, hello->arrival.family))
 		return false;
 	if (mss < offered)
@@ -69,6 +70,7 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)
 {
+	/* While Weir offers no SACK, the target cannot decline SACK. Window scaling is then the only evidence. */
 	bool declines_scale = cookie_scale(hello->cookie) != NO_SCALE && syn_ack->scale == NO_SCALE;
 
 	if (cookie_sack(hello->cookie) ? syn_ack->sack : !declines_scale || offers_sack(learnt, settings))

@@ -110,7 +110,7 @@ static __always_inline int plan_fill(struct plan *plan, const struct xdp_md *con
 
 /*
  * Writes the next packet's headers, or returns false if they do not fit. "words" is their length in 64-bit words, and
- * must be a constant.
+ * must be a constant. The length must include the port numbers.
  */
 static __always_inline int plan_write(struct plan *plan, const struct xdp_md *context, __u32 words, __be32 *client)
 {

@@ -284,6 +284,7 @@ int age_flows(struct xdp_md *context)
 		return XDP_ABORTED;
 	aging.hz = walk->hz;
 	aging.family = walk->first.flow.family;
+	/* The data path refreshes each timestamp once per second. Equal ages would cause bursts of refreshes. */
 	bpf_for_each_map_elem(&flows, age, &aging, 0);
 	return XDP_PASS;
 }

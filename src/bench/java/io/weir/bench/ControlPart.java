@@ -108,6 +108,7 @@ record ControlPart(ControlBenchmark benchmark, Optional<Baseline> baseline, Opti
             if (benchmark.baselineRelease().matches(checkout)) {
                 throw new IllegalStateException(reason, failed);
             }
+            // The workload may be too large for an old build, so report the failure and continue.
             return reason.substring(0, Math.min(reason.length(), MAX_NOTE_LENGTH));
         }
     }

@@ -15,6 +15,8 @@ import java.util.function.Consumer;
 /**
  * Compares the time per packet of two Weir builds. To reduce noise, the builds take turns and are restarted several
  * times.
+ *
+ * <p>The memory placement of BPF programs and maps changes the time by up to 15%, so each start is only one sample.
  */
 record DataPaths(Checkout current, Checkout baseline) implements Part {
 

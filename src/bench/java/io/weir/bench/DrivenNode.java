@@ -171,6 +171,7 @@ final class DrivenNode implements AutoCloseable {
         Frame headerAck = Frame.fromTarget(addresses, Frame.ACK, 1001, 2).withoutPayload(addresses);
         return router.callIn(Router.BALANCER, () -> {
             double[] nanos = new double[flows];
+            // The TC program must be run separately after an XDP_PASS, so packets are injected one at a time.
             for (int i = 0; i < flows; i++) {
                 Forwarded forwardedSyn = forward(frameForFlow(syn, addresses, firstFlow + i), clientIfindex);
                 // The SYN-ACK must acknowledge the forwarded SYN, whose sequence number Weir may have changed.

@@ -39,7 +39,7 @@ final class Driver implements AutoCloseable {
 
     /**
      * The number of flows generated at a time. Too many would overflow the flow table's buckets. Must match TOGETHER in
-     * driver.bpf.c.
+     * driver.bpf.c. Each batch has an overhead of some milliseconds, so small batches are slow.
      */
     static final int BATCH_FLOWS = 2048;
 
@@ -165,6 +165,7 @@ final class Driver implements AutoCloseable {
 
     /** XDP_TX counts as XDP_REDIRECT, because both forward the packet. */
     private static boolean isExpectedAction(int action, int expected) {
+        // The benchmark injects some replies on their outgoing interface, so the program returns XDP_TX for them.
         return action == expected || (expected == XDP_REDIRECT && action == XDP_TX);
     }
 

@@ -29,7 +29,9 @@ final class FlowTable implements AutoCloseable {
         RECORD("make_keys", "look_up"),
         PAIR("make_pair_keys", "look_up_pairs");
 
+        /** A BPF program that only builds keys. Subtracting its run time leaves the cost of the lookups. */
         private final String keysOnlyProgram;
+
         private final String lookupProgram;
 
         Kind(String keysOnlyProgram, String lookupProgram) {

@@ -58,7 +58,8 @@ record MemoryLatency(double nanos, boolean hugePages) {
     }
 
     /**
-     * Measures one random read from a BPF array, in nanoseconds.
+     * Measures one random read from a BPF array, in nanoseconds. BPF maps do not use huge pages, so the time includes
+     * TLB misses.
      *
      * @param records how many cache lines to visit; must be a power of two
      */

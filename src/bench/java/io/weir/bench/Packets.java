@@ -21,7 +21,10 @@ final class Packets implements Part {
     /** The number of new connections per measurement. It is kept small so that the flow tables never fill up. */
     private static final int NEW_CONNECTIONS = 10_000;
 
-    /** Makes Weir rewrite TCP sequence numbers and window sizes, as it must for a real connection routed by SNI. */
+    /**
+     * Makes Weir rewrite TCP sequence numbers and window sizes, as it must for a real connection routed by SNI. Window
+     * scales are stored plus 1, so 8 stands for Linux's usual scale of 7.
+     */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
     /** Goal: passing an unrelated packet to the kernel costs at most 43% of one cache miss. */

@@ -55,6 +55,7 @@ record Samples(double... values) {
     Samples combine(Samples other, DoubleBinaryOperator operation) {
         double[] result = new double[Math.min(values.length, other.values.length)];
         for (int i = 0; i < result.length; i++) {
+            // Samples with the same index were taken under the same background load, so much of the noise cancels out.
             result[i] = operation.applyAsDouble(values[i], other.values[i]);
         }
         return new Samples(result);

@@ -214,6 +214,7 @@ final class Sync implements Part {
                 Row row =
                         Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", WEIR, millis(status.lag99()));
                 // At the low rate, the goal is a fixed 10 ms. At higher rates, it scales with the machine's speed.
+                // The low rate needs no scaling, because its replication lag comes mostly from the polling interval.
                 rows.accept(row.withGoal(
                         perSecond == 50
                                 ? Goal.atMost(WEIR, row.median(WEIR), 10)

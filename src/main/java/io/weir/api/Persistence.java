@@ -14,7 +14,7 @@ public interface Persistence {
      * Maps a client to its server.
      *
      * @param group the name of the proxy, or of a group of proxies that share entries
-     * @param left the time until the entry expires
+     * @param left the time until the entry expires; each new connection of the client renews the entry
      */
     record Entry(String group, Cidr client, Endpoint server, Duration left) {}
 

@@ -37,7 +37,8 @@ public record StatusView(
     public record ListenerView(String address, String protocol, SortedMap<String, Double> targets) {}
 
     /**
-     * A target's traffic since it was added.
+     * A target's traffic since it was added. The counters are discarded once the target is removed and has no
+     * connections.
      *
      * @param targetId the address and port
      * @param opened the total number of connections

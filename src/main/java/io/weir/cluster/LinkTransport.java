@@ -94,6 +94,7 @@ final class LinkTransport implements Transport {
         return Mono.fromRunnable(() -> {
             byte[] bytes = codec.encode(message);
             if (MembershipProtocolImpl.SYNC.equals(message.qualifier()) && message.correlationId() == null) {
+                // Also send the member list to unreachable peers, so that a split cluster reunites without a seed node.
                 missingPeers.get().forEach(peer -> links.send(DialTarget.at(peer), LinkKind.CONTROL, bytes));
             }
             if (!to.equals(DUMMY_SEED)) {

@@ -139,6 +139,7 @@ public final class TargetFile {
             throw new InvalidFileException(
                     file + " is empty: write one host:port on each line, or [] if there is no target");
         }
+        // Many programs write no final newline, so a missing newline alone does not prove truncation.
         if (endsWithPort && mayBeTruncated(knownPorts)) {
             throw invalid(lineNo, "has no newline, so its port may be cut short: add a newline at the end of the file");
         }

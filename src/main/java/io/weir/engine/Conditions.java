@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * @param forced health overrides: true is up, false is down
  * @param drains each target's latest drain, even if finished
  * @param backSince when slow start began
- * @param balances unused
+ * @param balances always empty, because the data path implements least connections itself
  * @param tallies the latest counters
  */
 public record Conditions(

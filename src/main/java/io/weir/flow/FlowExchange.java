@@ -155,6 +155,7 @@ final class FlowExchange {
      * <p>The peer may have to translate the replies, so it must be fully synchronized first.
      */
     private void probeAfterReconnect() {
+        // A peer that lacks the flow would forward the probe's reply without NAT, and the client would send an RST.
         if (reconnecting.removeIf(peer ->
                 owners.outgoing(peer).filter(OutgoingStream::isSyncAcknowledged).isPresent())) {
             own.probeIdle();

@@ -18,7 +18,10 @@ import java.util.stream.IntStream;
 final class FlowFingerprintSet {
 
     private static final int MIN_SLOTS = 1024;
+
+    /** Kept small, so that the memory pages of all prefetched slots fit into the TLB. */
     private static final int PREFETCH_BATCH = 64;
+
     private static final long GENERATION_BIT = 1;
 
     private final long secret;

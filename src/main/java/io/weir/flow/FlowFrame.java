@@ -27,12 +27,13 @@ sealed interface FlowFrame {
 
     /**
      * @param number the frame's sequence number, starting at 1
-     * @param millis the sender's timestamp, truncated to 32 bits
+     * @param millis the sender's timestamp, truncated to 32 bits. Only differences between frames are meaningful
      */
     record Head(int stream, int number, int millis) {}
 
     /**
-     * Starts a replication stream. No flows are sent until the peer acknowledges this frame.
+     * Starts a replication stream. No flows are sent until the peer acknowledges this frame. This avoids wasting work
+     * on an unresponsive peer.
      *
      * @param tableId identifies the sender's flow table
      * @param secret the hash key for flow checksums

@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param idleMillis accurate to about a second
  * @param splice present if Weir answered the client's handshake itself
  * @param source present if the flow uses source NAT
- * @param closeFlags the FINs and RSTs seen so far
+ * @param closeFlags the FINs and RSTs seen so far; ignored when nodes compare their flows
  */
 public record FlowRecord(
         Protocol protocol,
@@ -23,6 +23,7 @@ public record FlowRecord(
         Flow.Peer vip,
         Endpoint target,
         String proxy,
+        // Not a Duration: converting a Duration needs slow divisions, and there can be millions of flows.
         long ageMillis,
         long idleMillis,
         Optional<Flow.Splice> splice,

@@ -37,6 +37,7 @@ final class OrphanedFlows {
 
     /** Schedules the takeover of an absent peer's flows. The delay gives the peer time to return. */
     void onAbsent(NodeId owner, long now) {
+        // A peer whose process has stopped may still be forwarding packets in BPF.
         absentPeers.put(owner, new AbsentPeer(false, MAX_TRIES, now + ABSENCE_NANOS));
     }
 

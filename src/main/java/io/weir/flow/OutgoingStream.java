@@ -138,6 +138,7 @@ final class OutgoingStream {
             batchSince = now;
         }
         // Start a new frame if the current one is full or its timestamp is stale.
+        // All flows in a frame share one timestamp, so a flow added much later would look too old to the peer.
         if (now - batchSince <= SCAN_LINGER_NANOS && batch.add(open, flow)) {
             return true;
         }
@@ -202,6 +203,7 @@ final class OutgoingStream {
             sendHello(now);
         }
         // Repeat HELLO as a keepalive, so that the peer keeps waiting for our flows.
+        // Otherwise the peer would give up, and report itself ready without those flows.
         if (state == State.WAITING && now - lastHello >= HELLO_RETRY_NANOS && inFlight.isEmpty()) {
             enqueueHello(now);
         }

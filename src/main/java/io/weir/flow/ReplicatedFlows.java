@@ -195,6 +195,7 @@ final class ReplicatedFlows {
      * @param allSynced whether all peers have sent their flows; if not, the cleanup is briefly postponed
      */
     void dropStale(boolean allSynced, long now) {
+        // A flow may have moved to another peer, so wait for all peers to report their flows.
         if (!hasUnreported || !allSynced && now - unreportedSince < DROP_NANOS) {
             return;
         }
@@ -206,6 +207,7 @@ final class ReplicatedFlows {
         Map<NodeId, List<FlowRecord>> handovers = new TreeMap<>();
         Predicate<FlowRecord> ownerless = flow -> !flows.contains(flows.of(flow)) && !reassign(flow, handovers);
         if (takeOver) {
+            // No node knows whether other nodes have a replica, so every node with a replica takes the flow over.
             replicas.claim(owner, ownerless);
         } else {
             replicas.removeIf(owner, ownerless);
@@ -327,6 +329,7 @@ final class ReplicatedFlows {
         flows.flag(flows.of(result.unknown()));
         // Both nodes claim the kept flows. Queue these conflicts to be resolved later.
         result.kept().stream()
+                // The node that loses a conflict keeps a replica, so skip flows that the peer cannot store.
                 .filter(flow -> owners.supports(owner, flow))
                 .forEach(flow -> requests.addConflict(flows.of(flow), owners.ownBucket(flow), now));
         if (!conflicts.isEmpty()) {

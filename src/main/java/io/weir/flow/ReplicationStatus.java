@@ -44,6 +44,8 @@ public record ReplicationStatus(
      * @param inSync whether we have received all its flows
      * @param shadows its flows that we store
      * @param underwayBytes bytes sent but not yet acknowledged
+     * @param sentBytes bytes sent since the link came up
+     * @param receivedBytes bytes received since this node started
      * @param restarts the number of full resyncs
      * @param repairs the number of partial resyncs
      * @param refused its flows that did not fit here

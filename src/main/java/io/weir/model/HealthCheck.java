@@ -110,6 +110,7 @@ public record HealthCheck(
     /** Returns a string that identifies this check across nodes and Weir versions. */
     public String identity() {
         return withCodes(expectedCodes.stream().sorted().toList()).values().stream()
+                        // Older Weir versions have no check options. Omit default options, so that the strings match.
                         .filter(value -> !value.equals(CheckOptions.NONE))
                         .map(Object::toString)
                         .collect(Collectors.joining("\n"))

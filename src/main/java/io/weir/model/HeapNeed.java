@@ -37,7 +37,8 @@ public final class HeapNeed {
     private HeapNeed() {}
 
     /**
-     * Limits memory use when host names resolve to many addresses.
+     * Limits memory use when host names resolve to many addresses. Each name's first address is not counted, because
+     * the configuration's heap estimate covers that address.
      *
      * @param bytes the heap available for additional addresses
      * @param each for each host name, the bytes that one more address takes

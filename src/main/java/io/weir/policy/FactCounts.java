@@ -12,8 +12,8 @@ package io.weir.policy;
  * @param ahead facts dated over a minute in the future
  * @param malformed invalid frames
  * @param otherVersion frames with an unsupported version
- * @param noRoom facts dropped for lack of space
- * @param gossipLost messages dropped under overload
+ * @param noRoom facts about unconfigured targets, dropped for lack of space
+ * @param gossipLost messages dropped under overload; the next sync repairs the loss
  */
 public record FactCounts(
         long known,

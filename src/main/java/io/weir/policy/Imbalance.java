@@ -77,6 +77,7 @@ public record Imbalance(List<Load> loads, int reconnecting) {
         int[] weights = new int[surplus.length];
         for (int i = 0; i < weights.length; i++) {
             if (surplus[i] < 0) {
+                // The least-connections algorithm already favours underloaded targets, so normal weights suffice.
                 weights[i] = isLeastConnections ? loads.get(i).weight() : -surplus[i];
             }
         }
@@ -89,7 +90,7 @@ public record Imbalance(List<Load> loads, int reconnecting) {
 
     /**
      * Returns each target's slot count during a rebalance. The minimum is 1, because a target without slots would lose
-     * its UDP flows.
+     * its UDP flows and pending handshakes. Such a target could not serve as a fallback either.
      *
      * @param steering the temporary weights; at least one must be positive
      */

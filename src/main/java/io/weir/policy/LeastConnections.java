@@ -14,6 +14,8 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     public static final LeastConnections START = new LeastConnections(Map.of());
 
     private static final double STEP = 0.25;
+
+    /** With this exponent, an imbalance shrinks to its cube root: a load ratio of 8:1 becomes 2:1. */
     private static final double EXPONENT = 2;
 
     /** Limits each target's weight factor to between 1/4 and 4 times the mean, so that none is flooded or starved. */

@@ -3,6 +3,8 @@ package io.weir.policy;
 /**
  * How many connection attempts started, finished and failed during one interval. A failed health check counts as a
  * finished attempt with an error.
+ *
+ * <p>An attempt can start in one interval and fail in a later one, for example when its SYN times out.
  */
 public record Sample(long started, long concluded, long errors) {
 

@@ -33,7 +33,7 @@ public sealed interface SharedFact {
      * A target's health as reported by one node. The latest report wins.
      *
      * @param verified false if the node only assumes that the target is healthy
-     * @param manual whether an operator set the result
+     * @param manual whether an operator set the result, which then holds until the checks change the target's status
      */
     record Health(boolean healthy, String error, boolean verified, boolean manual, HybridTime at)
             implements SharedFact {
@@ -67,10 +67,11 @@ public sealed interface SharedFact {
      * A circuit breaker's shared state. In a conflict, the higher epoch wins.
      *
      * @param epoch incremented each time the circuit closes
-     * @param held true if an operator opened the circuit
+     * @param held true if an operator opened the circuit, which then only an operator can close
      */
     record Circuit(long epoch, boolean open, boolean held, String reason, HybridTime at) implements SharedFact {
 
+        /** Within one epoch, "open" wins, so a node with stale state cannot close a circuit that has reopened. */
         private static final Comparator<Circuit> ORDER = Comparator.comparingLong(Circuit::epoch)
                 .thenComparing(Circuit::open)
                 .thenComparing(Circuit::held)

@@ -47,6 +47,7 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
      * drops to 0.
      */
     double share(long stepMs, long now) {
+        // Doubling lets the target get its trial connections even if traffic is low.
         long doublings = Math.min(30, Math.max(0, now - since) / stepMs);
         return filledAt.isPresent() ? 0 : Math.min(1, firstShare * (1L << doublings));
     }

@@ -25,7 +25,12 @@ import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Checks targets periodically and reports changes in their health. Each check runs on its own virtual thread. */
+/**
+ * Checks targets periodically and reports changes in their health. Each check runs on its own virtual thread.
+ *
+ * <p>Detecting a failure normally takes at most {@code interval * unhealthy-threshold + timeout}. A target's checks
+ * never overlap, so detection can take longer if the timeout exceeds the interval.
+ */
 public final class HealthProber implements AutoCloseable {
 
     /** Receives check results. Calls are never concurrent, are in order for each target, and must not block. */
@@ -105,6 +110,7 @@ public final class HealthProber implements AutoCloseable {
 
         /** Whether this check may have failed only because our own link was still down. If so, it should be retried. */
         boolean mayHaveBegunWithoutLink(CheckResult result) {
+            // The link-up event can arrive too late, so judge the link by the previous check's error.
             return track.status() == Status.UNHEALTHY
                     && last.orElse(null) instanceof CheckResult.Failed previous
                     && previous.error().isLocalFault()

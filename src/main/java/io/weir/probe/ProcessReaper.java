@@ -52,6 +52,7 @@ public final class ProcessReaper implements AutoCloseable {
             });
         }
         endedSessions.add(pid);
+        // A command such as ssh may start a daemon on purpose, so spare daemons if the command exited by itself.
         if (!exitedItself) {
             endedMarkers.add(marker);
         }

@@ -47,7 +47,8 @@ public sealed interface FlowEvent {
     /**
      * A connection was established. For UDP, this takes two datagrams.
      *
-     * @param handshake the time from SYN to SYN-ACK, if it could be measured
+     * @param handshake the time from SYN to SYN-ACK; empty for UDP, after a retransmitted SYN, or if this node did not
+     *     see the handshake
      * @param promoted whether the connection was taken over from a peer
      * @param age the time since it was established
      */
@@ -62,7 +63,8 @@ public sealed interface FlowEvent {
     /**
      * The connection has ended and was removed from the flow table.
      *
-     * @param duration the time from the handshake to the last packet; may be off by a second
+     * @param duration the time from the handshake to the last packet; accurate to 10 ms after a FIN or RST, and
+     *     otherwise to a second
      * @param totals zero unless statistics are enabled
      */
     record Closed(Instant time, Connection connection, Duration duration, Flow.Totals totals, Ending ending)

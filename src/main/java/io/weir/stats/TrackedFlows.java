@@ -14,7 +14,7 @@ public interface TrackedFlows {
      * A flow, with its proxy ID and target index.
      *
      * @param flow the connection; has traffic counts only if they were requested and statistics are enabled
-     * @param isHidden whether connection lists omit the flow because it is idle
+     * @param isHidden whether connection lists omit the flow because it is idle; never true for an open TCP connection
      */
     record TrackedFlow(Flow flow, int proxy, int target, boolean isHidden, Optional<TranslatedSource> source) {}
 

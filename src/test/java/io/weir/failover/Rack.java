@@ -139,10 +139,12 @@ public final class Rack implements AutoCloseable {
     /** Connects a host to the switch with a veth pair, tuned to behave like a real NIC. */
     private void connectToSwitch(String role, String device, String bridge, String port, int group) {
         namespaces.connect(role, device, SWITCH, port);
+        // A veth does not filter out frames for other hosts, so turn off flooding on the switch port.
         in(
                 SWITCH,
                 "ip link set " + port + " master " + bridge + " group " + group + "; bridge link set dev " + port
                         + " flood off; " + txQueueCommand(port));
+        // A veth buffers only 256 frames, so add a queue to absorb bursts of retransmissions.
         in(role, txQueueCommand(device));
     }
 

@@ -24,6 +24,7 @@ abstract class BgpFixture {
     /** Asks a node to enter standby, retrying until a peer is ready to take over. Returns the response. */
     static String enterStandby(RoutedCluster cluster, Place node) {
         AtomicReference<String> response = new AtomicReference<>();
+        // A peer's BGP route can appear before the peer is ready, so waiting for the route is not enough.
         Await.until("a peer is ready", () -> {
             response.set(cluster.api(node, "POST", "standby"));
             return !response.get().contains("no other node can take the VIPs");

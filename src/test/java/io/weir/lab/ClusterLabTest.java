@@ -246,6 +246,7 @@ class ClusterLabTest {
     private static boolean haveBothConnections() {
         JsonNode first = get(1, "cluster/sync");
         JsonNode second = get(2, "cluster/sync");
+        // A reply to a keepalive probe can move a connection to the other node, so add up both nodes' counts.
         return first.path("in-sync").asBoolean()
                 && second.path("in-sync").asBoolean()
                 && first.at("/peers/lb-2/shadows").asLong() >= 1

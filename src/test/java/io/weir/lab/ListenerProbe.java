@@ -61,6 +61,7 @@ record ListenerProbe(
     SortedMap<String, Integer> countReplies(Host host, int connections, int gapMs) {
         return host.inNewThread(() -> {
             byte[] template = request();
+            // Keep the sockets open, so that least-connections balancing has connections to count.
             List<Closeable> sockets = new ArrayList<>();
             List<FutureTask<String>> replies = new ArrayList<>();
             try {
@@ -136,6 +137,8 @@ record ListenerProbe(
                 String[] fields =
                         line.substring(MockServer.SERVER_HEADER.length()).split(" ");
                 String clientAddress = client.getHostAddress();
+                // The result is the server's name, plus "@client" if the server saw the client's address. A PROXY
+                // header adds "+v1" or "+v2".
                 return fields[0]
                         + (fields[1].equals(clientAddress) && !client.isLoopbackAddress() ? SAW_CLIENT_SUFFIX : "")
                         + (fields.length < 4

@@ -216,6 +216,7 @@ class PathMtuTest {
     private void setMtu(int bytes) {
         bottleneckLink.mtu(bytes);
         if (bottleneckLink == links.get(1 + Bottleneck.SERVER_CABLE.ordinal())) {
+            // With a stale MTU, Weir could forward an oversized GSO packet instead of sending an ICMP error.
             weir.awaitFreshNextHops();
         }
     }

@@ -54,6 +54,7 @@ abstract class PerDatagramCases {
 
         /** Direct server return needs its own VIP, because the servers have that address too. */
         DualStack vip() {
+            // With full NAT, servers reply to the VIP. A server that had that VIP would reply to itself.
             return this == DIRECT_RETURN ? OfficeNetwork.SPARE : OfficeNetwork.VIP;
         }
 

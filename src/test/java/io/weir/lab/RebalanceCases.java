@@ -60,7 +60,10 @@ abstract class RebalanceCases {
         return host;
     }
 
-    /** Adds a third server and rebalances. A few clients may return to an old server by chance, so allow a 5% error. */
+    /**
+     * Adds a third server and rebalances. A few clients may return to an old server by chance, so allow a 5% error. The
+     * chance of a larger error is below 1e-10.
+     */
     @ParameterizedTest
     @CsvSource({
         "full-nat, maglev, 1000, 7001",

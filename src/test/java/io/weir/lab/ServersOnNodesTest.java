@@ -40,7 +40,12 @@ class ServersOnNodesTest {
     private static final Service NAT = new Service(VIP, 83, 9083, ":mode :nat");
     private static final Service DSR = new Service(DSR_VIP, 84, 84, ":mode :dsr");
 
-    /** A service that translates between IPv4 and IPv6. Each node uses its own address for source NAT. */
+    /**
+     * A service that translates between IPv4 and IPv6. Each node uses its own address for source NAT.
+     *
+     * <p>Connections keep that address after a failover. So a node that also runs the server must accept packets from
+     * its own address.
+     */
     private static final Service CROSS_FAMILY =
             new Service(VIP, 85, 9085, ":mode :full-nat :cross-family true :source-addresses [\"OWN\"]");
 

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class CallDepthTest {
 
+    /** Lower than the verifier's limit, to leave room for new code and other compilers. */
     private static final int MAX_BYTES = 384;
     private static final int MAX_FRAMES = 6;
 
@@ -112,6 +113,7 @@ class CallDepthTest {
     }
 
     private static Chain deepest(BpfElf elf, Function function, Comparator<Chain> order) {
+        // Every reference to a callback counts as a call, which overestimates the depth of timer callbacks.
         Chain calleeChain = elf.callees(function).stream()
                 .map(callee -> deepest(elf, callee, order))
                 .max(order)

@@ -278,6 +278,8 @@ final class ForwardRows {
                     script.handshake();
                     Packet data = change.apply(script.tcp(CLIENT, VIP, ACK));
                     script.fromClient(data).rewritten(reason, data.withDestination(TARGET));
+                    // The kernel drops incoming packets with a local source address. So the reply must not get the VIP
+                    // as its source yet.
                     script.fromTarget(change.apply(script.tcp(TARGET, CLIENT, ACK)))
                             .passed(Reason.REPLY_BY_STACK);
                     assertThat(script.flow(CLIENT, VIP, Transport.TCP)).isPresent();

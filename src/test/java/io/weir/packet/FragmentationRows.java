@@ -282,6 +282,7 @@ final class FragmentationRows {
         first.replied(Reason.FRAGMENTED, unfragmented);
         byte[] controlBlock = path.runner().controlBlock();
         path.disableChecksumOffload(true);
+        // Reinjection does not work under BPF_PROG_TEST_RUN, so rerun the program and carry skb->cb over.
         for (int i = 0; i < fragmentCount; i++) {
             path.runner().controlBlock(controlBlock);
             check.accept(script.injectAt(Hook.INGRESS, side, unfragmented), i);

@@ -137,6 +137,7 @@ final class LateReplicaRows {
             settings.writeReplicates(true);
         }
         BpfMap marks = script.path().objects().map(MapShape.FAILURE_MARKS);
+        // The entries expire after 1 s, so older entries count as free.
         int seenJiffies = (int) script.path().tables().now() - ageSeconds * Setup.HZ;
         for (int index = 0; index < marks.info().maxEntries(); index++) {
             marks.put(index, MemorySegment.ofArray(new int[] {0, seenJiffies}));

@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 /**
  * One case of a table-driven packet test.
  *
+ * @param hooks the BPF hooks to test; with {@link Hook#EGRESS}, the client's packets still go through TC ingress
  * @param reasons the exact set of reason codes to expect
  * @param capacity the size of the flow table
  * @param script sends the packets and checks the results

@@ -20,8 +20,10 @@ import java.util.Set;
  * @param seed the hash seed for choosing targets
  * @param events enables flow events
  * @param totals enables per-flow counters
+ * @param highWatermark the flow count at which the table counts as nearly full
  * @param maxFlows the limit on established flows
- * @param withheld for each target that is out of service, whether its UDP flows may continue
+ * @param withheld for each target that is out of service, whether its UDP flows may continue. Omitting a target from
+ *     {@code slots} does not take the target out of service
  */
 public record Setup(
         List<Listener> listeners,

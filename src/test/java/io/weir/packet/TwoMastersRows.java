@@ -161,6 +161,7 @@ final class TwoMastersRows {
                     link.expectPassed(packet.apply(link)
                             .with(link.allHostsMac(), OTHER_MASTER)
                             .frame());
+                    // If Weir mistook the packet for another master's announcement, this solicitation would be dropped.
                     link.expectPassed(link.request(TARGET));
                 })
                 .stream()

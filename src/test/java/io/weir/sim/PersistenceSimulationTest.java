@@ -26,7 +26,7 @@ class PersistenceSimulationTest {
 
     /**
      * The minimum time between two updates for one client. It exceeds any network delay, so updates cannot arrive out
-     * of order.
+     * of order. An update does not age in transit, so a delayed update could wrongly override a newer one.
      */
     private static final int UPDATE_GAP_MS = 4_000;
 

@@ -54,6 +54,7 @@ record ClosedFirewalls(Site site, Traffic traffic) {
      * checks.
      */
     private static boolean isReportable(Service service) {
+        // Weir does not see the servers' RSTs with direct server return, and ignores them with a port range.
         return Stream.of(Feature.DSR, Feature.PORT_RANGE, Feature.CIRCUIT_BREAKER, Feature.SERVERS_ON_NODES)
                         .noneMatch(service::has)
                 && (!service.has(Feature.BGP) || service.has(Feature.SOURCE_NETWORKS));

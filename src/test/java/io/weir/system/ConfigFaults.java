@@ -31,7 +31,7 @@ record ConfigFaults(Site site, Traffic traffic, Feature fault) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** The alerts that must clear once the fault is repaired. */
+    /** The alerts that must clear once the fault is repaired. Other alerts may remain from an earlier test step. */
     private static final Set<String> CONFIG_ALERTS = Set.of(
             "reload_failed",
             "config_differs",

@@ -22,7 +22,10 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class DatagramClient implements Runnable {
 
-    /** Enough requests to reach every server when each datagram is balanced separately. */
+    /**
+     * Enough requests to reach every server when each datagram is balanced separately. A server's share is at least
+     * 1/11, so the chance of missing that server is below 1e-8.
+     */
     static final int PER_DATAGRAM_REQUESTS = 200;
 
     private static final int REQUESTS = 12;

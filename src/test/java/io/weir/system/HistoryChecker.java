@@ -207,6 +207,7 @@ record HistoryChecker(History history) {
 
     /** Whether the targets changed between two connections, which allows them to reach different servers. */
     private boolean mayMove(Connection previous, Connection next) {
+        // SNI routing waits for the ClientHello, so the earlier connection may be the last to reach a server.
         double lastServedAt = Math.max(previous.servedAt, next.servedAt);
         return history.periods(Rule.POOL_CHANGES, previous)
                 .anyMatch(period -> period.endedAt >= previous.startedAt && period.startedAt <= lastServedAt);

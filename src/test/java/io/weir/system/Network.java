@@ -272,6 +272,7 @@ final class Network {
 
     /**
      * Congests the link to the clients for 0.4 s, so that all SYNs of a burst arrive before any handshake completes.
+     * Otherwise the server's accept queue would fill up, and the server would drop the remaining SYNs.
      */
     private static Void fillQueue() throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {

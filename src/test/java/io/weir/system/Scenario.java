@@ -76,9 +76,11 @@ record Scenario(
 
     /** Inserts random configuration faults, and leaves the rest of the scenario unchanged. */
     private Scenario withConfigFaults() {
+        // Use a separate generator, so that the faults do not change what else the seed produces.
         Random random = Seed.random(~seed);
         List<Feature> faults = shuffled(Kind.CONFIG_FAULT, random).stream()
                 .filter(fault -> features.containsAll(fault.prerequisites()))
+                // Scenarios with configuration revisions are rare, so give them more faults.
                 .limit(has(Feature.REVISION) ? 4 : random.nextInt(2))
                 .toList();
         return withEvents(faults, random);

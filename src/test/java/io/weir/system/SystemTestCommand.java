@@ -87,6 +87,7 @@ public final class SystemTestCommand implements Callable<Integer> {
     private Scenario fullScenario(long scenarioSeed) {
         Scenario scenario =
                 against.isPresent() ? Scenario.of(scenarioSeed).withReleasedKeysOnly() : Scenario.of(scenarioSeed);
+        // Fault injection needs commands that older Weir versions lack.
         return against.isPresent() && !accidents ? scenario.withoutConfigFaults() : scenario;
     }
 

@@ -86,7 +86,8 @@ final class Vrrp implements Steering {
     /**
      * Waits until the host has learned the announcer's MAC, and then deletes its neighbour entries for the VIPs.
      *
-     * <p>Avoid "ip neighbour flush": it can trigger two ARP requests, and the test needs exactly one.
+     * <p>Avoid "ip neighbour flush": it can trigger two ARP requests. In a split brain, both masters answer the second
+     * request, so the host could keep the wrong MAC.
      */
     void expireNeighbourEntries(Host host, Node announcer) {
         String links = announcer.host().ip("link show");

@@ -112,6 +112,7 @@ public final class Browser implements AutoCloseable {
 
     /** Speeds up JavaScript timers in pages opened from now on. The page's clock skips the time saved. */
     public void speedUpTimers(int factor) {
+        // Between timers, the clock runs at normal speed. A faster clock could make the page's requests time out.
         devTools("Page.addScriptToEvaluateOnNewDocument", Map.of("source", """
                         const now = performance.now.bind(performance);
                         const wait = window.setTimeout;

@@ -277,6 +277,7 @@ public final class EventStreams implements AutoCloseable {
                     batches.clear();
                     size = 0;
                 }
+                // A reload can change thousands of routes, so all clients share one list instead of copying it.
                 batches.add(batch.iterator());
                 size += batch.size();
             }

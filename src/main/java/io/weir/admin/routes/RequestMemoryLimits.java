@@ -20,6 +20,7 @@ public final class RequestMemoryLimits {
     private static final int HEAP_BYTES_PER_ROW = 500;
 
     private final Supplier<Snapshot> snapshots;
+    // Each kind of request has its own memory budget, so that reads cannot delay writes.
     private final HeapShare bodies = new HeapShare(Heap.LIMIT / 16);
     private final HeapShare reloads = new HeapShare(Heap.LIMIT);
     private final HeapShare listings = new HeapShare(Heap.LIMIT / 16);

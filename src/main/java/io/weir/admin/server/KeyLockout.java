@@ -68,6 +68,7 @@ final class KeyLockout {
         IpAddress network = caller.family() == Family.V4 ? caller : new IpAddress(Family.V6, caller.high(), 0);
         ByteBuffer digest = ByteBuffer.wrap(Hashes.sha256(key));
         Attempts attempts = byNetwork.get(network);
+        // During a lockout, reject valid keys too. Otherwise an attacker could keep guessing.
         if (attempts != null && !attempts.mayTry(digest, nowNanos)) {
             return Optional.empty();
         }

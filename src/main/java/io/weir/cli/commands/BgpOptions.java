@@ -66,7 +66,8 @@ final class BgpOptions {
     }
 
     /**
-     * Appends the cluster's prefix length to each source NAT address, as in 10.9.0.2/28.
+     * Appends the cluster's prefix length to each source NAT address, as in 10.9.0.2/28. All nodes must use the same
+     * length.
      *
      * @param peerConfig the configuration of an existing member
      */

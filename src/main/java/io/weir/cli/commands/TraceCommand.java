@@ -135,6 +135,7 @@ final class TraceCommand extends NodeCommand {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
         // Direct server return leaves the addresses unchanged, so print the target explicitly.
+        // Skip ICMP errors, which may be going to the client, and packets that are translated only after fragmentation.
         if (out.equals(in)
                 && packet.verdict().equals(Reason.Verdict.FORWARDED.text())
                 && !packet.reason().equals(Optional.of(Reason.FRAGMENTED.text()))

@@ -120,7 +120,7 @@ record RouteChecks(
                 + (vrrp.isUsed() ? "the floating gateway address" : "this host")
                 + " its default gateway; 'ip route get " + clients.getFirst() + "' on the backend shows the route";
         // Downgrade to a warning if this routing may be intended. For example, ECMP may send the replies through a
-        // peer.
+        // peer. Or only clients behind routers are affected, and the service may have no such clients.
         boolean mayBeIntended = anyReturned || REMOTE_CLIENTS.containsAll(clients) || (hasPeers && !vrrp.isUsed());
         return mayBeIntended ? warning(text) : problem(text);
     }

@@ -15,7 +15,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** A TCP SYN from a simulated client. It tests whether a backend routes its replies through this host. */
+/**
+ * A TCP SYN from a simulated client. It tests whether a backend routes its replies through this host. A closed TCP port
+ * replies with an RST, so the test also works for a UDP backend.
+ */
 record SynProbe(IpAddress client, int port, Endpoint backend) {
 
     private static final int ACK_NUMBER_OFFSET = 8;
@@ -24,6 +27,7 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
 
     /** Whether the packet is the backend's reply to this probe. */
     private boolean isAnsweredBy(ByteBuffer packet) {
+        // A reply to a NAT address proves nothing about the route to the client, so require the client's address.
         ByteBuffer expected = ByteBuffer.allocate(2 * client.bytes().length + 4)
                 .put(backend.address().bytes())
                 .put(client.bytes())
@@ -36,7 +40,8 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
     }
 
     /**
-     * Tests the backends' return routes by sending SYNs from spoofed client addresses.
+     * Tests the backends' return routes by sending SYNs from spoofed client addresses. A normal connection would prove
+     * nothing, because replies to this host's address arrive even if the backend uses another gateway.
      *
      * @param probes each probe and its outgoing interface
      * @return for each answered probe, the interfaces that received the reply

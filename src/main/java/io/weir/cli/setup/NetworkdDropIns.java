@@ -17,7 +17,10 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Generates drop-in files so that systemd-networkd keeps Weir's addresses and routes when it restarts. */
+/**
+ * Generates drop-in files so that systemd-networkd keeps Weir's addresses and routes when it restarts. The files matter
+ * only at a restart, so networkd need not be reloaded.
+ */
 final class NetworkdDropIns {
 
     /** Matches the paths of the generated drop-ins, relative to /etc. The name weir.conf is left free for operators. */

@@ -172,6 +172,7 @@ public final class SetupUndo {
         if (runsCommands) {
             preCommands.forEach(
                     command -> services.run(List.of(command.split(" "))).ifPresent(failures::add));
+            // Saved state could override the configuration of a later setup, so move the state files aside.
             for (Path file : existingStaleState()) {
                 restore(file, Optional.empty());
                 out.println("renamed " + file);

@@ -77,7 +77,8 @@ public final class FactExchange {
     }
 
     /**
-     * Restores the saved state after a restart. Must be called first.
+     * Restores the saved state after a restart. Must be called first. The state takes effect at the first call of
+     * {@link #setTargets}.
      *
      * @param draining the peers that may still have connections to draining targets
      */

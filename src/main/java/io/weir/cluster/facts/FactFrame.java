@@ -55,7 +55,10 @@ sealed interface FactFrame {
     /** Asks the peer for the target state in certain hash buckets. Bit n of the mask selects bucket n. */
     record BucketRequest(long buckets) implements FactFrame {}
 
-    /** Ends the response to a {@link Digest} request. {@code checksHash} is copied from the request. */
+    /**
+     * Ends the response to a {@link Digest} request. {@code checksHash} is copied from the request. If the requester's
+     * health check settings have changed in the meantime, the requester synchronizes again.
+     */
     record Done(long checksHash) implements FactFrame {}
 
     /** Health check results on which the sender disagrees with the cluster. */

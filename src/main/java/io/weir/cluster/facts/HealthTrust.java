@@ -16,6 +16,9 @@ import java.util.stream.Collectors;
 /**
  * Decides which health reports to trust. A peer's check result is trusted only while that peer is alive and still
  * checks the target. An operator's reports are always trusted.
+ *
+ * <p>Nodes of older Weir versions always trust the latest check result. They also report circuit breakers that were
+ * opened by failed checks.
  */
 final class HealthTrust {
 
@@ -85,6 +88,7 @@ final class HealthTrust {
     }
 
     boolean isTrusted(SharedFact.Health fact, ProxyTarget target) {
+        // A peer that has died or stopped checking the target would never report the target's recovery.
         return fact.manual()
                 || peers.isUp(fact.node())
                         && !peersNotSharingHealth.contains(fact.node())

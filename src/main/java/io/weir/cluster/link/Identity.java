@@ -22,6 +22,7 @@ import java.util.regex.Pattern;
  * older versions ignore them.
  *
  * @param bootId a random id that changes on every restart
+ * @param uptime sent instead of a start time, because the hosts' clocks differ
  * @param hostName the name to display, if any
  * @param readiness whether the node could take over a VIP when it connected
  */
@@ -34,7 +35,7 @@ public record Identity(
         Readiness readiness,
         Set<Capability> capabilities) {
 
-    /** An optional feature of the replication protocol. */
+    /** An optional feature of the replication protocol. Older versions may omit the bytes that hold these flags. */
     public enum Capability {
         SPLICING(1),
         SOURCE_NAT(4),

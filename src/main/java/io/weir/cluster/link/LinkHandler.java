@@ -24,7 +24,10 @@ public interface LinkHandler {
     /** Which node an outgoing connection reached. The connection is kept only for {@code WANTED}. */
     enum DialResult {
         WANTED,
-        /** We reached a known member through an alias, such as a VIP. This is not an error. */
+        /**
+         * We reached a known member through an alias, such as a VIP. This is not an error. Links use only advertised
+         * addresses, so the connection is closed.
+         */
         MEMBER_ELSEWHERE,
         /** This node connected to a peer's address, but a different node answered. */
         WRONG_NODE

@@ -87,6 +87,7 @@ public final class Agreement {
         }
     }
 
+    /** This node's vote for a proposed revision. Until that proposal is decided, the node refuses other proposers. */
     private record Promise(NodeId proposer, Revision revision) {}
 
     private final LocalRevisions revisions;

@@ -129,6 +129,7 @@ public record History(Map<String, Header> byId) {
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
+        // Once old revisions have been pruned, a conflicting branch can have low revision numbers too.
         // A revision created after "oldest" cannot be its ancestor, even with a lower number.
         boolean isNewerChange = chain.size() >= retention(chain.getFirst())
                 && !header.parent().isEmpty()

@@ -22,7 +22,7 @@ public interface Revisions {
 
     /**
      * @param parent the id of the revision before the change
-     * @param effects how the change affects traffic
+     * @param effects how the change affects traffic; only a dry run includes the number of affected connections
      * @param isNew whether the configuration text changed
      */
     record Result(String message, String parent, List<Change> changes, List<String> effects, boolean isNew) {}

@@ -206,6 +206,7 @@ final class ProxyText {
         }
         // Without a persistence table, fall back to hashing if the default pool needs session persistence.
         if (!usesTable(primary) || !routing.byName().isEmpty()) {
+            // Hash-based persistence affects only the default pool, so ignore the other pools.
             boolean usesHash =
                     routing.defaultPool().filter(this::hasPersistence).isPresent();
             options.compute("session-persistence", (_, _) -> usesHash ? "true" : null);

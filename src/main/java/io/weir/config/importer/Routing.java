@@ -115,7 +115,7 @@ record Routing(
             }
             Map<String, Optional<Pool>> byName = byName();
             // Prefer a plain :deny list. Add :allow only for exceptions, as in "deny 10.0.0.0/8, but allow
-            // 10.1.0.0/16".
+            // 10.1.0.0/16". An :allow list blocks all unlisted clients.
             boolean hasAllow = !served.stream()
                     .flatMap(prefix -> parent(prefix, clients).stream())
                     .allMatch(served::contains);

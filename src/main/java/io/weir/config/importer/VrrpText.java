@@ -153,7 +153,8 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script, which makes Weir's VIPs follow keepalived's first virtual address.
+     * Adds the weir-vips script, which makes Weir's VIPs follow keepalived's first virtual address. Without the script,
+     * keepalived would not move VIPs that are added to Weir later.
      *
      * @return the VRRP instance that must track the script, if any
      */
@@ -168,6 +169,7 @@ final class VrrpText {
                 .findFirst();
         first.ifPresent(instance -> {
             insertions.merge(span(instances.getFirst()).first(), VIPS_SCRIPT.formatted(command), String::concat);
+            // keepalived allows only one notify script per state, so skip states that already have one.
             Stream.of("notify_master", "notify_backup", "notify_fault", "notify_stop")
                     .filter(keyword -> !instance.has(keyword))
                     .forEach(keyword -> append(instance, "    " + keyword + " " + command + " root\n"));

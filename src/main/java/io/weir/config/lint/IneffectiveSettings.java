@@ -98,6 +98,7 @@ public final class IneffectiveSettings {
 
     private static Stream<String> weightNote(Proxy proxy, Group group) {
         List<Target> targets = group.targets();
+        // The weights of :srv and :file targets are scaling factors, so they need not add up to 100.
         if (targets.size() < 2
                 || targets.stream()
                         .anyMatch(

@@ -117,6 +117,7 @@ public final class Keys<R> {
 
     /** Whether the caller can skip reading this key because it is absent. */
     public boolean skipIfMissing(String name) {
+        // A collector lists all declared keys, so no key may be skipped while a collector is set.
         if (collector != null || has(name)) {
             return false;
         }

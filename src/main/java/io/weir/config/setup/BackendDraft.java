@@ -25,6 +25,7 @@ public record BackendDraft(
     /** Plans the setup of a proxy's backends. Returns empty unless the proxy uses direct server return. */
     public static Optional<BackendDraft> of(Proxy proxy, TunnelPath path) {
         List<IpAddress> vips = proxy.listen().addresses();
+        // A target given by host name is assumed to use the same address family as the VIP.
         List<Family> tunnels = proxy.targets()
                 .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
                         ? Stream.of(fixed.endpoint().address())
@@ -68,6 +69,7 @@ public record BackendDraft(
     private List<String> commands(IpAddress vip) {
         boolean isV4 = vip.family() == Family.V4;
         List<String> commands = new ArrayList<>();
+        // Only IPv4 needs these settings. An IPv6 VIP is on loopback, and other interfaces do not answer NDP for it.
         if (isV4) {
             commands.addAll(List.of(sysctl("all/arp_ignore", 1), sysctl("all/arp_announce", 2)));
         }

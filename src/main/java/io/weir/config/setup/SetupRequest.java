@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * @param ports ports or ranges, such as {@code 10000-10100}
  * @param clientInterface detected automatically if empty
  * @param peer the other load balancer, if any
- * @param gateways the backends' default gateways
+ * @param gateways the backends' default gateways, which move with the VIPs; required for a pair in NAT mode
  * @param unicast whether VRRP uses unicast
  * @param sources source addresses for full NAT; chosen automatically if empty
  * @param peering the BGP settings, if any

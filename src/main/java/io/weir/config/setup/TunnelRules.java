@@ -37,6 +37,8 @@ final class TunnelRules {
         for (Family outer : draft.tunnels()) {
             for (Family inner : Family.values()) {
                 // Skip tunnel types that Weir does not set up, because other software may be using them.
+                // Weir's IPv6 tunnel accepts both IP versions inside, but its IPv4 tunnels accept only the VIPs'
+                // versions.
                 if (outer == Family.V6 || draft.vips().stream().anyMatch(vip -> vip.family() == inner)) {
                     int protocol = inner == Family.V4 ? IPV4_IN_IP : IPV6_IN_IP;
                     commands.add(onlyFromSenders(outer, "protocol_" + protocol, "meta l4proto " + protocol));
@@ -46,6 +48,7 @@ final class TunnelRules {
                 commands.add(onlyFromSenders(outer, "gue_" + guePort, "udp dport " + guePort));
             }
         }
+        // Many clients never receive ICMP "packet too big" errors, so lower the MSS instead of relying on ICMP.
         commands.add(chain(
                 "mss_" + draft.proxy(), hook("output"), draft.vips().stream().map(vip -> clampMss(vip, draft))));
         return commands;

@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /**
  * Computes the sizes of the BPF maps. Each connection gets about three flow slots: IPv6 needs two, and half-open flows
- * need room too.
+ * need room too. Spare slots also keep lookups short.
  *
  * @param totals true to reserve traffic counters for every flow, false for at most 65,536
  * @param maxReplicas the maximum number of flows replicated from peers
@@ -20,6 +20,8 @@ public record Sizes(int maxConnections, boolean totals, int maxReplicas) {
 
     private static final int MIN_BUCKETS = 256;
     private static final int MIN_PORT_BUCKETS = 8192;
+
+    /** The number of flows that have room for traffic counters, in case statistics are enabled later. */
     private static final int RESERVED_TOTALS = 65536;
 
     /** Caps the size of the session persistence map, because each entry costs 16 bytes even while it is unused. */

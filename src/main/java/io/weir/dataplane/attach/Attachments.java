@@ -130,6 +130,7 @@ public final class Attachments {
             replaceXdp(name, hook, onReplaced);
             replaceTc(name, hook, TcDirection.INGRESS, onReplaced);
         });
+        // Egress hooks are only a fallback for the ingress hooks, so replace them last.
         hooks.forEach((name, hook) -> replaceTc(name, hook, TcDirection.EGRESS, onReplaced));
     }
 
@@ -240,6 +241,7 @@ public final class Attachments {
         HostLinks host = HostLinks.read();
         Map.copyOf(requests).forEach((name, before) -> {
             NetworkLink link = host.links().get(before.hook().interfaceIndex());
+            // If the MTU is now too large for XDP, staying attached could silently drop large packets.
             if (link != null && link.name().equals(name) && needsReattach(link, before.nic(), Nic.of(host, link))) {
                 beforeDetach.accept(name);
                 xdp.detach(name);

@@ -17,7 +17,12 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Chooses how to attach the data path. By default, physical NICs use native XDP, and other interfaces use TC. */
+/**
+ * Chooses how to attach the data path. By default, physical NICs use native XDP, and other interfaces use TC.
+ *
+ * <p>TC sees the same packets as generic XDP but has more metadata, so TC is preferred. Forcing {@code :native} works
+ * on a veth, but fails on a VLAN, a bridge or a macvlan.
+ */
 public final class ModeChoice {
 
     private static final Logger LOG = LoggerFactory.getLogger(ModeChoice.class);

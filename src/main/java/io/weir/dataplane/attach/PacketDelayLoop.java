@@ -28,7 +28,7 @@ public final class PacketDelayLoop {
         /**
          * A queue for packets that cannot be forwarded yet, such as a fragment that overtook the first one. Packets are
          * retried 20,000 times per second, a trade-off between delay and CPU load. See {@code
-         * bpf/output/fragment_queue.h}.
+         * bpf/output/fragment_queue.h}. Each retry costs about 2 µs of CPU time.
          */
         FRAGMENTS(
                 DelayInterfaces.FRAGMENTS,

@@ -56,6 +56,7 @@ public final class TcHook {
 
     /** Returns the interfaces that may have one of Weir's TC filters. */
     Set<String> filterInterfaces() {
+        // A TC filter leaves no pin in bpffs that shows where it is attached, so list all of Weir's interfaces.
         return kind == Kind.FILTER ? owned.existing().keySet() : Set.of();
     }
 

@@ -69,6 +69,7 @@ public final class FlowCommands implements AutoCloseable {
     /** Looks up the keys in batches, and passes each flow found to the visitor, in order. */
     void read(List<Cursor> keys, Consumer<StoredFlow> visitor) {
         StoredFlow record = new StoredFlow();
+        // Batching avoids a system call and a copy of a whole hash bucket for each key.
         Batch<Cursor> batch = new Batch<>(
                 (key, command) -> {
                     FlowCommandCodec.writeKey(

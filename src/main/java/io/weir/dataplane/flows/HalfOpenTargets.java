@@ -66,6 +66,7 @@ public final class HalfOpenTargets {
             return 0;
         }
         long now = nanoClock.getAsLong();
+        // A scan of the flow table blocks the caller, so scan at most once a second, and less often if scans are slow.
         if (now - scannedAtNanos >= CACHE_TTL_NANOS) {
             if (now - scannedAtNanos < PAUSE_FACTOR * scanDurationNanos) {
                 return count(target);
@@ -94,6 +95,7 @@ public final class HalfOpenTargets {
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);
         boolean hasHeader = stored.hasMode(FlowAbi.MODE_PROXY_V1 | FlowAbi.MODE_PROXY_V2);
+        // A failover can interrupt a PROXY protocol handshake. Without a timeout, a drain could then wait for hours.
         return (stored.state() == FlowState.PER_DATAGRAM && idle > jiffies.of(REPLY_TIMEOUT))
                 || (stored.state() == FlowState.SYN_RECEIVED && hasHeader && idle > jiffies.of(HEADER_TIMEOUT));
     }

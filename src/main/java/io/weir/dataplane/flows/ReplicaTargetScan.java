@@ -30,7 +30,10 @@ public final class ReplicaTargetScan implements AutoCloseable {
     private final BpfMaps maps;
     private final TargetTable targets;
 
-    /** The targets that had no replicated flows in the last scan. */
+    /**
+     * The targets that had no replicated flows in the last scan. Peers may use targets that are not configured here, so
+     * a set of the used targets could grow without limit.
+     */
     private Optional<Set<Endpoint>> unusedTargets = Optional.empty();
 
     private Optional<Thread> scan = Optional.empty();

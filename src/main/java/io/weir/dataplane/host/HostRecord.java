@@ -27,6 +27,7 @@ public final class HostRecord {
 
     public static final String CLSACT = "clsact";
 
+    /** A reboot undoes the logged changes anyway, so the log is kept in {@code /run}. */
     private static final Path DIRECTORY = OwnFiles.RUN_DIR.resolve("data-paths");
 
     /** The file size limit. It is ten times what a host with thousands of interfaces needs. */

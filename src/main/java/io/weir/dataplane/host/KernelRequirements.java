@@ -11,7 +11,8 @@ import java.util.stream.Collectors;
 /**
  * Explains why the kernel refused to load the data path.
  *
- * @param release the kernel version, for messages only
+ * @param release the kernel version, for messages only; distributions backport features, so the version does not show
+ *     which features exist
  * @param probe lists the missing kernel features, if probing is permitted
  */
 public record KernelRequirements(String release, Supplier<Optional<List<KernelFeature>>> probe) {
@@ -24,6 +25,7 @@ public record KernelRequirements(String release, Supplier<Optional<List<KernelFe
         if (!mayBeUnsupported(error)) {
             return Optional.empty();
         }
+        // Probe the kernel's features only after a failure, so that a normal start does not wait for the probes.
         return probe.get().flatMap(this::describe).or(() -> refusedProgram(error));
     }
 

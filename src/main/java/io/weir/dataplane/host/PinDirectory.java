@@ -44,6 +44,7 @@ public record PinDirectory(Path root) {
     public void prepare() {
         requireUsable();
         try {
+            // Any user can create directories in a BPF file system, so an existing directory may not be ours.
             requireOnlyOwnEntries();
             OwnFiles.directory(root, "rwx--x--x");
             OwnFiles.directory(root.resolve(LINKS), "rwxr-xr-x");

@@ -38,6 +38,7 @@ public final class StackedDevices {
 
     public void prepare(Set<String> attached, boolean forwards, boolean ipv6, boolean localnet) {
         Set<Prepared> present = new HashSet<>();
+        // A stacked device may receive packets that Weir passes to the kernel, so the device needs the sysctls too.
         uppers(attached).forEach(device -> {
             Prepared desired = new Prepared(device.index(), forwards, ipv6, localnet && isVrrpDevice(device));
             if (present.add(desired) && !prepared.contains(desired)) {
@@ -47,6 +48,7 @@ public final class StackedDevices {
                 if (forwards && ipv6) {
                     set(device, sysctls::forwardIpv6);
                 }
+                // route_localnet admits forged loopback addresses, so it is safe only where Weir filters every packet.
                 if (desired.localnet()) {
                     set(device, sysctls::routeLocalnet);
                 }
@@ -75,6 +77,7 @@ public final class StackedDevices {
      * can bypass Weir's filter.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
+        // keepalived's macvlans are in private mode, so all their packets pass Weir's filter.
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);
     }
 

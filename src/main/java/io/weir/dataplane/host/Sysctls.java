@@ -75,6 +75,7 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
             if (forwards && record.others().stream().noneMatch(other -> other.has(KIND, ALL_IPV6))) {
                 return enableWhileLocked(List.of(interfacePath));
             }
+            // Linux also requires conf/all/forwarding. Writing that sysctl overwrites every interface's setting.
             record.add(forwards ? inherited() : readIpv6Forwarding());
             return enableWhileLocked(List.of(ALL_IPV6, interfacePath));
         });
@@ -121,6 +122,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
 
     /** Lets this host connect to its own VIPs. */
     public void acceptLocal() {
+        // accept_local admits redirected packets with a local source address. route_localnet allows replies to
+        // 127.0.0.0/8.
         enable(List.of("ipv4/conf/" + LOOPBACK + "/accept_local", "ipv4/conf/" + LOOPBACK + LOCALNET));
     }
 

@@ -61,6 +61,8 @@ public final class SettingsTable implements AutoCloseable {
      */
     public void initialize(Jiffies jiffies, Sizes sizes, int buckets) {
         write(Settings.HZ, jiffies.hz());
+        // If the table does not have the configured size, the configured flow limit does not suit the table. The
+        // previous limit then stays in effect.
         if (buckets == sizes.buckets() || maxFlows() == 0) {
             writeHighWatermark(sizes.highWatermark());
             write(Settings.MAX_FLOWS, sizes.maxConnections());

@@ -64,6 +64,7 @@ final class Migration {
             MapShape.LOCAL_MACS,
             MapShape.OWN_ADDRESSES,
             MapShape.ANNOUNCEMENTS,
+            // Packets are counted by reason code, and the codes may differ between versions.
             MapShape.VERDICTS,
             MapShape.SHADOW_STATE,
             MapShape.FLOW_ORDERS,
@@ -165,6 +166,7 @@ final class Migration {
                         replicas++;
                     }
                 });
+        // A peer that dies during the upgrade cannot resend its flows, so the replicas must be copied.
         flows.forEachReplica((flow, owner) -> batch.add(Map.entry(flow, owner)));
         batch.run();
         // Pick up any flows that this node took over from a peer during the copy.
@@ -183,6 +185,7 @@ final class Migration {
                     FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_CLAIM);
                 },
                 (_, _) -> {});
+        // If this node took a flow over during the upgrade, the flow's copy may still name the peer as owner.
         flows.forEach(flow -> {
             if (flow.state() == FlowState.ESTABLISHED && isAtOrAfter(flow.lastSeen(), since)) {
                 batch.add(flow);
@@ -245,6 +248,8 @@ final class Migration {
      * @param switchTime when the switch to the new programs began, in jiffies
      */
     void closeEnded(List<Migration> migrations, long switchTime) {
+        // If the new table was in use before the copying, some of its flows were never in the old table. Those flows
+        // would be closed by mistake.
         if (!hasCopiedMaps || isExpiryPaused) {
             return;
         }

@@ -31,7 +31,10 @@ public record OldFlow(
         Flow.Totals totals,
         Translation translation) {
 
-    /** How a flow's packets are rewritten. {@code source} is an index into the map of NAT source addresses. */
+    /**
+     * How a flow's packets are rewritten. {@code source} is an index into the map of NAT source addresses. An upgrade
+     * copies that map too, so the index stays valid.
+     */
     public record Translation(int mode, int source, int sourcePort, long firstSequence, int tunnel) {
 
         public static final Translation NONE = new Translation(FlowAbi.MODE_NAT, FlowAbi.SOURCE_NONE, 0, 0, 0);

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * Implements {@code :failback false}: traffic stays on the backup after the primary recovers.
  *
  * <p>This is done by draining the failed primary, because drains are persistent and cluster-wide. The drain can be lost
- * if service discovery removes the primary.
+ * if service discovery removes the primary. Nodes that run older Weir versions also understand drains.
  */
 public final class Failovers {
     private final State state;
@@ -65,7 +65,8 @@ public final class Failovers {
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
         status.groups().forEach(targets -> classify(proxy.name(), groups.next(), targets, needed, replaced));
-        // If a target is in both sets, "replaced" wins.
+        // A target can be replaced by a backup in one group but needed in another. Drains are not per group, so such a
+        // target stays drained.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::endDrain);
         replaced.stream().filter(this::isConfirmedDown).forEach(this::startDrain);
     }

@@ -154,6 +154,7 @@ final class HealthFold {
 
     /** Whether the target is confirmed unhealthy. A peer's unverified report does not count. */
     private static boolean isDown(@Nullable HealthStatus health, UnhealthyOrigin origin) {
+        // If unverified reports counted, a false report would put a healthy target into slow start.
         return origin == UnhealthyOrigin.NONE && health != null && health.status() == Status.UNHEALTHY;
     }
 }

@@ -44,6 +44,7 @@ public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes>
 
     @Override
     public boolean equals(Object other) {
+        // Comparing only the checksum saves reading all list entries back from the kernel.
         return other instanceof AccessList list && id == list.id;
     }
 

@@ -24,7 +24,8 @@ public interface Dataplane extends AutoCloseable {
     void removeUnused();
 
     /**
-     * Loads the BPF programs for SNI routing, unless they are already loaded.
+     * Loads the BPF programs for SNI routing, unless they are already loaded. SNI routes may be written earlier, but
+     * their listeners accept no connections until the programs are loaded.
      *
      * @return an error message if the kernel rejects them
      * @throws DataplaneException on any other failure

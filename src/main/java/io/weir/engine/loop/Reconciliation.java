@@ -122,6 +122,7 @@ final class Reconciliation {
                 state = apply(state, fact, now);
             }
         }
+        // Changes from external events must not be sent to peers, so track changes only from here on.
         peerUpdates.reset(state.conditions());
         for (Fact fact : facts) {
             if (!(fact instanceof Event.ExternalFact)) {
@@ -307,6 +308,7 @@ final class Reconciliation {
     /** Combines the interface errors into one exception, ignoring optional interfaces. */
     private Optional<DataplaneException> commandFailure(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()
+                // The egress hook also translates replies, so an interface added only for replies is optional.
                 .filter(error -> !plan.orElseThrow().hooks().isOnlyForReplies(state, error.getKey()))
                 .map(Map.Entry::getValue)
                 .reduce((first, second) -> first + "; " + second)

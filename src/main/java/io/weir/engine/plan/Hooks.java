@@ -85,10 +85,13 @@ public record Hooks(Set<String> replies) {
     private List<String> replyInterfaces(State state) {
         Set<String> names = new HashSet<>(replies);
         boolean sharesFlows = state.settings().control().cluster().sharesFlows();
+        // Weir needs lo only for source NAT flows to a target on this host. Such flows come from translation between
+        // IPv4 and IPv6, or are taken over from a peer.
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
         // Loopback targets need a hook on lo only for translation between IPv4 and IPv6.
+        // Flows taken over from a peer never go to a loopback address.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }

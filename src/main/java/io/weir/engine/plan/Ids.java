@@ -135,7 +135,8 @@ public record Ids(
     /**
      * Recovers the ids from the BPF maps after a restart.
      *
-     * @param highestProxy the highest proxy id in any existing flow
+     * @param highestProxy the highest proxy id in any existing flow. New proxies get higher ids, so that they do not
+     *     inherit a removed proxy's connections
      */
     static Ids recovered(Image image, int highestProxy, long now) {
         // After a crash, the maps may still hold routes of a removed proxy. Do not reuse that proxy's id, because a new

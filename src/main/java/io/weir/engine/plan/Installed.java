@@ -10,6 +10,7 @@ import java.util.function.Supplier;
 /**
  * The current state of the data path.
  *
+ * @param image the contents of the BPF maps. Ids in these maps must not be reused
  * @param idleTargets the targets without flows
  * @param replicaTargets the targets of flows replicated from peers
  * @param oldestFlows scans the flow table for the age of each proxy's oldest flow

@@ -139,6 +139,7 @@ final class ProxyParts {
             List<RouteStatus> routeStatus = before != null && before.routes() == routes
                     ? before.status().routes()
                     : MappedList.of(routes, RoutePart::status);
+            // A proxy can have thousands of routes, so use a view instead of a copy.
             List<SniRouteStatus> sniStatus = MappedList.of(sniRoutes, RoutePart::status);
             ProxyStatus status = new ProxyStatus(proxy, number, defaultGroup.status(), routeStatus, sniStatus);
             ProxyPart part =

@@ -25,13 +25,17 @@ import java.util.stream.Stream;
 public record Retirements(
         Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited, long startedAt) {
 
-    /** A safety margin for comparing flow start times, which are accurate only to the second. */
+    /**
+     * A safety margin for comparing flow start times, which are accurate only to the second. The margin also covers the
+     * time that removing a listener takes.
+     */
     private static final long MARGIN_MS = 2_000;
 
     /** Restores the list of draining interfaces after a restart. Their timers start again at {@code now}. */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
         Map<Integer, Long> since = new HashMap<>();
+        // The BPF maps do not store when the wait began. At worst, starting again delays the detaching.
         retiring.keySet().forEach(index -> since.put(index, now));
         Set<Integer> inherited = new HashSet<>();
         image.hooks().values().forEach(hook -> inherited.add(hook.interfaceIndex()));

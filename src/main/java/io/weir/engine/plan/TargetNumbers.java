@@ -15,7 +15,10 @@ import java.util.Set;
 /** Assigns each target an index in the BPF target map. Each update of the maps uses a new instance. */
 final class TargetNumbers {
 
-    /** The number of indices reserved for locally configured targets. */
+    /**
+     * The number of indices reserved for locally configured targets. The targets of flows replicated from peers also
+     * need indices, and must leave this many free.
+     */
     private static final int RESERVED = 1_024;
 
     private final SharedMap.Edit<Endpoint, TargetId> targets;

@@ -16,7 +16,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Checks whether a configuration fits into the BPF maps, by doing a dry run of the planner. */
+/**
+ * Checks whether a configuration fits into the BPF maps, by doing a dry run of the planner. The planner shares and
+ * shrinks Maglev tables, so simply adding up their sizes would overestimate the need.
+ */
 public final class TrialPlan {
 
     /** Host names get placeholder addresses, counting up from 240.0.0.0 (a reserved IPv4 range). */

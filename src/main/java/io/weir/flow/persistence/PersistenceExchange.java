@@ -15,6 +15,7 @@ import java.util.function.Predicate;
 
 /**
  * Replicates the session persistence table. Each peer gets the whole table when it connects, and then periodic updates.
+ * Between updates, peers learn a new client's target from flow replication.
  */
 public final class PersistenceExchange {
     /** The maximum number of frames per peer and round. The limit leaves room for flow replication on the same link. */
@@ -71,6 +72,7 @@ public final class PersistenceExchange {
         }));
         changes.forEach((peer, entries) -> {
             peer.queue.addAll(PersistenceFrames.write(entries));
+            // A link either delivers all frames or goes down, so updates need no acknowledgment.
             peer.sentAt = OptionalLong.of(startMs);
         });
         flush();

@@ -29,7 +29,10 @@ public final class BpfObject implements AutoCloseable {
     private static final int LOG_BUFFER = 56;
     private static final int LOG_SIZE = 64;
 
-    /** The largest verifier log that Linux 5.1 accepts. A smaller buffer could cut off the error message. */
+    /**
+     * The largest verifier log that Linux 5.1 accepts. A smaller buffer could cut off the error message. The message
+     * comes last, and kernels before 6.4 drop the end of a log that does not fit.
+     */
     private static final int LOG_BYTES = (1 << 24) - 1;
 
     private static final NativeFunction OPEN =

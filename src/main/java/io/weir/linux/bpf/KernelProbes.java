@@ -74,6 +74,7 @@ public final class KernelProbes {
         }
         try (BpfProgram _ = new BpfProgram(descriptor)) {
             MemorySegment info = NativeFunction.struct(KernelInfo.PROGRAM_BYTES);
+            // The kernel may accept a program and only interpret it, so check that machine code exists.
             return KernelInfo.get("reading a program's size", descriptor, info).get(JAVA_INT, JITED_LEN_OFFSET) > 0;
         }
     }

@@ -107,12 +107,15 @@ public final class LockFile {
      * match.
      */
     private static Optional<Long> holder(Stream<String> locks, String inode, long position) {
+        // Example line: "1: POSIX ADVISORY WRITE 4711 00:1a:123 99 99". The last four fields are the pid, device:inode,
+        // first byte and last byte.
         return locks.map(line -> line.trim().split(" +"))
                 .filter(fields -> fields.length == 8
                         && fields[3].equals("WRITE")
                         && fields[5].endsWith(inode)
                         && fields[6].equals(String.valueOf(position)))
                 .map(fields -> Long.valueOf(fields[4]))
+                // The device is not compared, so a file with the same inode number on another device also matches.
                 .filter(Trust::isTrustedProcess)
                 .findFirst();
     }

@@ -76,6 +76,7 @@ public final class Bird {
 
     /** Returns each neighbour's BFD state, such as "up". Look it up by {@code ADDRESS} or {@code ADDRESS%INTERFACE}. */
     public static Map<String, String> bfdStates(Path socket) throws IOException {
+        // A BGP session stays up even if the router has never answered BFD, so BFD needs its own query.
         return query(socket, bird -> {
             Map<String, String> states = new HashMap<>();
             Matcher protocol = BFD_PROTOCOL.matcher(bird.execute("show protocols"));

@@ -12,7 +12,9 @@ import java.util.stream.Stream;
  * Routes full NAT replies back to this node, using BGP. Each node announces host routes for its NAT addresses, plus the
  * whole NAT network. If a node fails, the network route leads its replies to the other nodes.
  *
- * <p>After such a failover, PROXY protocol connections to a local target can stall.
+ * <p>After such a failover, PROXY protocol connections to a local target can stall. The target still replies to the
+ * failed node's NAT address, so the replies take a detour through the router. They return on an unexpected interface,
+ * so Weir's TCP state tracking ignores them as possibly forged.
  */
 public final class SourcePrefixes {
 

@@ -127,6 +127,7 @@ final class NameLookups implements AutoCloseable {
 
     /** Reports the addresses of a host name, whether they came from DNS or from the cache file. */
     private void report(NameStatus name) {
+        // Report even after a failed lookup. The engine has no other way to get addresses from the cache file.
         if (!name.isUnresolved()) {
             engine.report(
                     new Event.NamesResolved(Map.of(name.host(), name.addresses()), Map.of(name.host(), name.former())));

@@ -164,6 +164,7 @@ public record FilterChecks(Optional<Firewall> firewall, List<IfAddress> addresse
         for (Protocol protocol : listen.protocols()) {
             FirewallPacket packet = sample.apply(protocol.name().toLowerCase(Locale.ROOT));
             chain = firewall.flatMap(rules -> rules.droppingChain(packet));
+            // Clients often need only one of TCP and UDP, so one open protocol is enough.
             if (chain.isEmpty()) {
                 return Optional.empty();
             }

@@ -51,6 +51,7 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
         for (Family family : families) {
             for (String name : attached) {
                 disabledSysctl(name, family).forEach(setting -> failsReadiness.put(setting, true));
+                // Few packets pass through stacked devices such as macvlans, so these devices cause only a warning.
                 upperDevices.apply(name).stream()
                         .flatMap(upper -> disabledSysctl(upper, family))
                         .forEach(setting -> failsReadiness.putIfAbsent(setting, false));

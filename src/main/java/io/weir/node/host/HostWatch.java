@@ -27,7 +27,10 @@ public final class HostWatch implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
-    /** How often to check whether Weir must attach to another interface for a new target. */
+    /**
+     * How often to check whether Weir must attach to another interface for a new target. The delay is harmless: until
+     * Weir attaches, the egress hook on the client side translates the target's replies.
+     */
     private static final int TARGET_POLL_SECONDS = 1;
 
     /** Interfaces are also polled, because the kernel sends no event when another tool attaches an XDP program. */
@@ -139,6 +142,7 @@ public final class HostWatch implements AutoCloseable {
         Set<IpAddress> local = host.addresses();
         for (Endpoint target : targets) {
             if (local.contains(target.address()) && !target.address().isLoopback()) {
+                // If this node takes over a peer's flows to a local target, Weir must handle the replies on lo.
                 paths.putIfAbsent(target, Sysctls.LOOPBACK);
             }
         }

@@ -27,7 +27,8 @@ import java.util.function.Consumer;
 /**
  * Lists, counts and ends the connections in the flow table.
  *
- * <p>Lists are paged from a snapshot, so they may miss new connections. Snapshots use up to 250 MB off-heap.
+ * <p>Lists are paged from a snapshot, so they may miss new connections. Snapshots use up to 250 MB off-heap. Scanning
+ * the flow table again for every page would be too slow.
  */
 public final class TrackedConnections implements Connections {
 

@@ -16,6 +16,7 @@ public final class InitialSync {
 
     private static final Logger LOG = LoggerFactory.getLogger(InitialSync.class);
 
+    /** Older Weir versions do not report progress, so a long transfer from such a peer also hits this timeout. */
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 
     /** The longer timeout that applies while some connections have no owner. It allows for two takeover attempts. */

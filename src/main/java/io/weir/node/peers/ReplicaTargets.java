@@ -23,7 +23,8 @@ import java.util.function.UnaryOperator;
  * Adds the targets of the peers' TCP connections to this node's BPF map. Without its target, a connection would hang
  * after a failover.
  *
- * <p>Some targets cannot be added. {@code weir standby} checks for that.
+ * <p>Some targets cannot be added, for example if the map is nearly full. {@code weir standby} checks for missing
+ * targets, but the metric {@code lb_unprotected_connections} does not.
  *
  * @param withReplicas selects the targets that peers still use
  */
@@ -49,6 +50,7 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     private static Map<String, List<FlowRecord>> tcpByProxy(List<FlowRecord> flows) {
         Map<String, List<FlowRecord>> byProxy = new HashMap<>();
         for (FlowRecord flow : flows) {
+            // UDP flows can move to another target, so skip them.
             if (flow.protocol() == Protocol.TCP) {
                 byProxy.computeIfAbsent(flow.proxy(), _ -> new ArrayList<>()).add(flow);
             }

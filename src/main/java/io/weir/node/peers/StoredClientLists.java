@@ -15,7 +15,10 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A copy of the access lists on disk, used as a fallback at startup. */
+/**
+ * A copy of the access lists on disk, used as a fallback at startup. The copy is needed if {@code :revisions} is off,
+ * or if an older Weir version saved the cluster's configuration.
+ */
 public record StoredClientLists(Path file) {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoredClientLists.class);

@@ -101,9 +101,11 @@ public final class BackupTraffic {
                 shared.add(key.target());
             }
         });
+        // A target may also serve this node's own VIPs. Ignore such targets to avoid false alarms.
         targets.removeAll(shared);
         Map<Integer, Long> packetsNow = new HashMap<>();
         counts.targets(targets).forEach((target, traffic) -> {
+            // Replies from a target on this host would cause false alarms, so do not count them.
             long replies = isLocal.test(target) ? 0 : traffic.reverse().packets();
             packetsNow.put(target, traffic.forward().packets() + replies);
         });

@@ -87,6 +87,7 @@ public final class FailingProxies {
         forgetFailuresOfLostVips(watched, host, now);
         Duration synTimeout =
                 snapshot.settings().orElse(Settings.DEFAULT).timeouts().syn();
+        // The BPF counters lack a failure's protocol and start time, so read the failure log instead.
         Map<String, List<FailedConnection>> recent = log.recorded().stream()
                 .filter(failed -> failed.protocol() == Protocol.TCP)
                 .filter(failed -> failed.time()
@@ -119,8 +120,12 @@ public final class FailingProxies {
         pause = PAUSE_PER_COUNTER.multipliedBy(connections.size());
     }
 
-    /** Clears a proxy's failures when its VIP leaves this host. */
+    /**
+     * Clears a proxy's failures when its VIP leaves this host. Without the VIP, no successful connection can arrive to
+     * clear the failures.
+     */
     private void forgetFailuresOfLostVips(List<ProxyStatus> proxies, HostAddresses host, Instant now) {
+        // The VRRP role may be unknown, so watch the host's addresses instead.
         List<IpAddress> lost =
                 addresses.stream().filter(address -> !host.has(address)).toList();
         addresses = host.all();

@@ -52,6 +52,7 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
                     .filter(member -> pool.preferred.containsKey(member.endpoint))
                     .forEach(member -> preferred.put(new Place(groups.proxyNumber(), member.index), member.endpoint));
         }
+        // With direct server return, Weir sees no replies, so these counters miss failed handshakes.
         return node.counts().failures().stream()
                 .filter(count -> preferred.containsKey(count.place()))
                 .filter(count -> isCausedByTarget(count.failure()) && !failuresAtStart.contains(count))

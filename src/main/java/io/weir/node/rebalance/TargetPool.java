@@ -88,6 +88,7 @@ final class TargetPool {
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
         // Update the weights only if the set of targets has changed, because each update rebuilds the Maglev table.
+        // Otherwise the old weights stay correct, since the targets fill up in proportion to those weights.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

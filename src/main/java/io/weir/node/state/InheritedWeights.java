@@ -88,6 +88,7 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
                 .distinct()
                 .collect(Collectors.toMap(host -> host, addresses)));
         Set<Endpoint> known = Set.copyOf(image.targets().values());
+        // Proxies may share a Maglev table, so cache each table's target indices.
         Map<Image.Slice, BitSet> indices = new HashMap<>();
         Map<ProxyTarget, Probe> probes = new HashMap<>();
         for (Proxy proxy : desired.proxies()) {

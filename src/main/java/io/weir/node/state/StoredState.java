@@ -94,6 +94,7 @@ record StoredState(
         return drains.containsKey(target) || forced.containsKey(target) || circuits.containsKey(target);
     }
 
+    /** Returns the state to send to peers. Drains that were only guessed after an upgrade are left out. */
     Conditions shareable() {
         Map<ProxyTarget, Drain> confirmed = new HashMap<>(drains);
         confirmed

@@ -115,6 +115,10 @@ public final class VipWatch implements AutoCloseable {
         return fifo.flatMap(NotifyFifo::error).or(() -> missingReports.filter(_ -> !isReported));
     }
 
+    /**
+     * Guesses the VRRP roles while keepalived's reports are missing. If keepalived starts before Weir, the FIFO may be
+     * unreadable for Weir, or the FIFO's directory may not exist yet.
+     */
     private void infer(Path file, boolean isUnreadable) {
         synchronized (lock) {
             if (isUnreadable && isReported) {

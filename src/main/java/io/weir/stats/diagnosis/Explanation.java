@@ -8,7 +8,7 @@ import java.util.Optional;
  * How a connection would be handled now, and why. Fields that do not apply are empty.
  *
  * @param reason why the connection is refused
- * @param shares each target's chance of being chosen
+ * @param shares each target's chance of being chosen, if no client port was given
  * @param source the source address after NAT
  * @param state the state of an existing connection
  * @param node the peer that owns the connection

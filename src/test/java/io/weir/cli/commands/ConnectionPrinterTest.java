@@ -91,7 +91,8 @@ class ConnectionPrinterTest {
 
     @Test
     void the_connections_command_fails_if_the_node_dies_between_two_pages() throws IOException {
-        // Use a fake node that serves only the first page.
+        // The CLI fetches pages too quickly to stop a real node in between. So use a fake node that serves only the
+        // first page.
         HttpServer firstPageOnly = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         try (AdminFixture fixture = new AdminFixture()) {
             fixture.flows.add(1_200);
@@ -105,6 +106,7 @@ class ConnectionPrinterTest {
                 }
             });
             String notFoundBody = fixture.get("/api/v1/connections/newer").body();
+            // The 404 makes the CLI fall back to the plain connection list.
             stubResponse(firstPageOnly, "connections/compact", 404, notFoundBody);
             stubResponse(
                     firstPageOnly, "status", 200, fixture.get("/api/v1/status").body());

@@ -94,6 +94,7 @@ class BackupTrafficTest {
         reportedVipsAt(10);
         counts.putConnections(0, TARGET_INDEX, 1, 0);
         counts.putConnections(1, TARGET_INDEX, 1, 0);
+        // A route may point to this node on purpose, so the routed VIP causes no warning.
         assertThat(reportedVipsAt(11)).containsExactly(VIP);
     }
 }

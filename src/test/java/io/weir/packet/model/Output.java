@@ -39,6 +39,7 @@ final class Output {
      * never has the VIP.
      */
     static boolean isLeftToPeer(Hook hook, ParsedPacket packet, Flow flow) {
+        // If a server on this host replies through a gateway, assume that the gateway is the peer that owns the flow.
         return hook == Hook.EGRESS
                 && flow.state == State.SHADOWED
                 && packet.source.equals(Role.LOCAL_TARGET.address(packet.family))
