@@ -17,7 +17,7 @@
  * tries succeed 70% of the time.
  */
 #define OTHER_SLOTS 128
-/* As a last resort, Weir tries a group's targets one by one. It gives up after this many. */
+/* If the Maglev slots yield no usable target, Weir tries up to this many of the group's targets one by one. */
 #define OTHER_MEMBERS 16
 
 #define NO_TARGET -1

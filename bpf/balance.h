@@ -30,7 +30,7 @@ static __always_inline enum step find_flow(hook_context *context, struct scratch
 	if (step == STEP_TRACK_CONFIRMED_REPLY)
 		step = track_confirmed_reply(context, scratch);
 
-	/* If no flow was found, try the half-open flows and the flows copied from peers. */
+	/* If no established flow matched, try the half-open flows and the flows copied from peers. */
 	if (step == STEP_FIND_UNCONFIRMED_REPLY)
 		step = find_unconfirmed_reply(context, scratch);
 	if (step == STEP_FIND_UNCONFIRMED_REQUEST && !egress)

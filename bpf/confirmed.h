@@ -27,10 +27,16 @@ static __always_inline enum flow_state confirmed_change(const struct scratch *sc
 	return flow_change(scratch->id, scratch->word, event, added);
 }
 
-/* Whether to leave the packet to TC. Changing a flow's state requires the VLAN tag, which some NICs hide from XDP. */
+/*
+ * Whether to leave the packet to TC. Weir checks a packet's VLAN before changing a flow's state, but some NICs hide the
+ * VLAN tag from XDP.
+ */
 static __always_inline bool must_defer_for_vlan(const struct scratch *scratch)
 {
-	/* Only a packet from the expected interface may change the state, and that interface may be a VLAN. */
+	/*
+	 * The VLAN tag is needed to identify the packet's interface. Only a packet from the expected interface may
+	 * change the flow's state.
+	 */
 	return (state_of(scratch->word) != FLOW_ESTABLISHED || scratch->packet.tcp_flags & TCP_SYN_FIN_RST) &&
 	       hook_may_miss_vlan(&scratch->packet);
 }
@@ -46,13 +52,16 @@ static __always_inline void track_data(const struct scratch *scratch, struct flo
 				       const struct settings *settings)
 {
 	if (flow->flags & FLOW_PROMOTED) {
-		/* Update the timestamp before clearing FLOW_PROMOTED, or the idle timer could kill the connection. */
+		/*
+		 * FLOW_PROMOTED protects the flow from being reset as idle, so update the timestamp before clearing the
+		 * flag.
+		 */
 		flow->seen = jiffies();
 		confirmed_change(scratch, ON_FIRST_PACKET, 0);
 	}
 	if (elapsed(flow->seen, jiffies()) < settings->hz)
 		return;
-	/* Packets still arrive, so either the RST was forged or a new connection has begun. */
+	/* If packets still arrive after an RST, either the RST was forged or a new connection has begun. */
 	if (flow->flags & FLOW_RESET)
 		confirmed_change(scratch, ON_DATA_AFTER_RST, 0);
 	flow->seen = jiffies();
@@ -106,7 +115,10 @@ static __always_inline bool needs_new_selection(const struct flow *flow, const s
 {
 	const struct settings *settings = settings_find();
 
-	/* Reusing the old target would bypass features such as retries, round robin and connection limits. */
+	/*
+	 * Sending a reconnecting client to its previous target would bypass features such as retries, round robin and
+	 * connection limits.
+	 */
 	return flow->flags & FLOW_RESET && service && (service->retries || is_pooled(service, settings));
 }
 
@@ -194,8 +206,9 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Keeps a packet from being load-balanced twice in direct server return. Returns true if a peer sent the packet to this
- * host's own server. The caller must then ignore the matching flow, which is out of date.
+ * Keeps a packet from being load-balanced twice in direct server return. Returns true if a peer has already balanced
+ * the packet to the backend on this host. The caller must then ignore this node's flow, because the peer now handles
+ * the connection.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -204,7 +217,10 @@ static __always_inline bool yields_to_own_server(hook_context *context, struct s
 	if (!mode_keeps_addresses(scratch->rewrite.mode) || (!opens && scratch->rewrite.hop.interface != HOP_STACK) ||
 	    !is_for_own_server(context, &scratch->packet))
 		return false;
-	/* Only a SYN ends the outdated flow. Otherwise the flow becomes idle, so the peer can take it over. */
+	/*
+	 * A SYN starts a new connection, so end the old flow. For other packets, let the flow go idle, so that the peer
+	 * that forwarded them can take it over.
+	 */
 	if (opens)
 		confirmed_change(scratch, ON_END, 0);
 	return true;
@@ -248,7 +264,7 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 
 /*
  * Whether a reply belongs to a new connection that reuses this flow's addresses and ports. The new SYN may be forged,
- * so the old flow keeps its data until the target closes it.
+ * so data packets still belong to the old flow until the target closes that flow.
  */
 static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch, const struct flow *flow)
 {
@@ -271,7 +287,7 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 {
 	if (!(scratch->packet.tcp_flags & TCP_ACK))
 		return STEP_TRANSLATE;
-	/* If the client has reconnected without the VIP, end the old flow so that replies are not translated. */
+	/* If the client has reconnected directly to the target, end the old flow so that replies are not translated. */
 	if (is_direct_reply(context, &scratch->packet)) {
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
@@ -283,8 +299,8 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 }
 
 /*
- * Blocks the client if a reply suggests that the target has lost the connection. This prevents an attack on the PROXY
- * protocol; see mode/proxy_guard.h.
+ * Blocks the client's packets if a reply suggests that the target has lost the connection. Otherwise the client could
+ * reopen the connection with a forged PROXY header; see mode/proxy_guard.h.
  */
 __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 {
@@ -303,7 +319,10 @@ __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 		confirmed_change(scratch, ON_CLOSE, FLOW_RESET);
 		return refuse(scratch, REASON_HEADER_PENDING);
 	}
-	/* The SYN-ACK that blocked the client may have been a late duplicate, so later replies lift the block. */
+	/*
+	 * After an unexpected SYN-ACK, Weir blocks the client by setting FLOW_RESET. That SYN-ACK may have been just a
+	 * late duplicate, so later replies lift the block.
+	 */
 	if (!(flow->flags & FLOW_RESET) || packet->tcp_flags & TCP_RST)
 		return STEP_TRACK_CONFIRMED_REPLY;
 	if (flow->flags & FLOW_CLOSED_BY_TARGET)

@@ -29,15 +29,16 @@
 /* How long a deleted flow still matches replies. Later replies may belong to a new connection from the same port. */
 #define DELETED_REPLY_SECONDS 20
 
-/* Whether the reply may belong to a newer connection rather than to the deleted flow. */
+/* Whether a reply that matches a deleted flow may actually belong to a newer connection from the same port. */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)
 {
 	if (is_syn(packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz)
 		return true;
 	/*
-	 * A target on this host also gets connections from other nodes. Its replies to those pass the egress hook, and
-	 * must be left alone. Weir cannot reset a connection from the egress hook anyway.
+	 * At the egress hook, the reply comes from a target on this host. It may belong to a connection that another
+	 * node forwarded, so leave it alone. Even if it belongs to the deleted flow, this hook cannot answer with an
+	 * RST.
 	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;

@@ -25,8 +25,8 @@ __noinline bool is_from_own_address(struct packet *packet)
 }
 
 /*
- * Detects a full-NAT reply that a server on this host is sending. Leave it unchanged: the receiving node will translate
- * it.
+ * Detects a full-NAT reply that a server on this host is sending. Leave the reply unchanged: it goes to the node that
+ * holds the NAT source address, which will translate it.
  *
  * Fill in scratch->rewrite before the call.
  */
@@ -67,7 +67,7 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 
 /*
  * Whether a local server's reply will be translated later on its path, and so must leave unchanged. In plain NAT, we
- * assume that its gateway is the peer with the VIP.
+ * assume that this host's gateway is the peer that holds the VIP, and that this peer translates the reply.
  *
  * "scratch" must hold the reply's flow and rewrite.
  */
@@ -75,7 +75,10 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 {
 	struct packet *packet = &scratch->packet;
 
-	/* The servers of a full NAT listener may use any gateway, so a peer may never see their replies. */
+	/*
+	 * Do not leave the translation to a peer if the listener uses full NAT. Its servers may use any gateway, so the
+	 * peer may never see their replies.
+	 */
 	return is_own_full_nat_reply(scratch) ||
 	       (hook_is_egress(packet) && scratch->entry.flow.state == FLOW_SHADOWED && is_from_own_address(packet) &&
 		!has_full_nat_listener(&scratch->entry) && leaves_by_gateway(context, packet) &&
@@ -101,8 +104,8 @@ static __always_inline bool is_for_own_server_inline(hook_context *context, cons
 	if (settings_find()->no_server_macs)
 		return false;
 	/*
-	 * A backend normally delivers packets for the VIP to itself. So a backend's source MAC proves that Weir on that
-	 * backend forwarded the packet.
+	 * Every backend has the VIP, so it normally sends no packets for the VIP onto the network. If this packet has a
+	 * backend's source MAC, Weir on that backend must have forwarded it.
 	 */
 	__builtin_memcpy(key.vip, packet->key.destination, sizeof(key.vip));
 	__builtin_memcpy(key.mac, ethernet->h_source, sizeof(key.mac));
@@ -116,8 +119,8 @@ __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 }
 
 /*
- * In direct server return, this host can also be a backend. Returns true if the packet should go straight to that
- * backend.
+ * In direct server return, this host can also be a backend. Returns true if the packet should skip load balancing and
+ * be delivered locally.
  */
 static __always_inline bool bypasses_listener(hook_context *context, struct packet *packet,
 					      const struct service *service)

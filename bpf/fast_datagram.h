@@ -10,8 +10,10 @@
 #include "fast_syn.h"
 
 /*
- * How often the slow path refreshes a flow record in :per-datagram mode. The refresh also ends any flow from before the
- * mode was enabled, which replies could otherwise keep alive in plain NAT.
+ * How often the slow path refreshes a flow record in :per-datagram mode.
+ *
+ * The client may still have an ordinary flow from before the mode was enabled. The refresh also ends that old flow. In
+ * plain NAT, replies could otherwise keep it alive.
  */
 #define RENEWALS_PER_SECOND 4
 

@@ -181,14 +181,17 @@ static __always_inline __s64 translate_in_place(struct packet *packet, void *fra
 /*
  * Whether the flow record is still valid after a lock-free read.
  *
- * Compute "digest" from the fields that were read, so that the CPU must read them before this check. The target, mode
- * and tunnel are added here.
+ * The caller must compute "digest" from the fields that it has read. This data dependency makes the CPU finish those
+ * reads before the check. This function adds the target, mode and tunnel fields itself.
  */
 static __always_inline bool found_is_unchanged(const struct found_flow *found, __u64 digest)
 {
 	const struct flow *flow = found->flow;
 
-	/* A CPU never reorders two reads of one address, so rereading these fields also orders the earlier reads. */
+	/*
+	 * The caller's reads of these fields must complete before the check below. The digest makes the check wait for
+	 * these repeated reads. That is enough, because a CPU never reorders two reads of one address.
+	 */
 	if (!is_x86())
 		digest += READ_ONCE(flow->target) + READ_ONCE(flow->mode) + READ_ONCE(flow->tunnel.family) +
 			  READ_ONCE(flow->tunnel.port);
@@ -210,7 +213,7 @@ static __always_inline int forward_by_mac(hook_context *context, struct packet *
 
 /*
  * Returns a value that depends on both outer IP addresses. flow_is_unchanged() uses this data dependency as a cheap
- * read barrier.
+ * read barrier, so that the CPU reads the addresses before it rechecks the flow record.
  */
 static __always_inline __u32 outer_address_digest(const void *frame, enum family family)
 {

@@ -162,7 +162,8 @@ static __always_inline bool has_capacity_for(const struct flow *flow, const stru
 }
 
 /*
- * Returns "word" with the state FLOW_ESTABLISHED. Simulates the SYN-ACK, which Weir never sees in direct server return.
+ * Advances the state in "word", the flow record's first 8 bytes, to FLOW_ESTABLISHED. Simulates the SYN-ACK, which Weir
+ * never sees in direct server return.
  */
 static __always_inline __u64 word_after_handshake(__u64 word)
 {

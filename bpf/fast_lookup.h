@@ -12,7 +12,7 @@
 static __always_inline void reread(struct packet *packet, const void *frame)
 {
 	barrier(); /* keeps the compiler from reusing the earlier loads */
-	/* Only four BPF registers survive a map lookup. The compiler reloads just the fields that are used later. */
+	/* This is cheap: the compiler reloads just the fields that are used later. */
 	read_plain_headers(packet, frame, packet->family);
 }
 

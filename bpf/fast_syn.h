@@ -74,7 +74,10 @@ static __always_inline bool read_syn(hook_context *context, struct scratch *scra
 	return true;
 }
 
-/* Creates a flow for a SYN. Returns the flow's id, or an enum fast_result. SLOW_PATH means that nothing has changed. */
+/*
+ * Creates a flow for a SYN. Returns the flow's id, or a negative enum fast_result. SLOW_PATH means that nothing has
+ * changed.
+ */
 __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 {
 	const struct settings *settings = settings_find();
@@ -93,8 +96,8 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	entry = &scratch->entry;
 	packet = &scratch->packet;
 	/*
-	 * Prefetch the flow's bucket early, unless this node uses full NAT (port_sets != 0). Full NAT is faster with
-	 * the prefetch below.
+	 * Prefetch the flow's bucket early, unless this node uses full NAT (port_sets != 0). In that case, it is faster
+	 * to prefetch after the listener lookup.
 	 */
 	if (!settings->port_sets)
 		prefetch_home_bucket(entry);

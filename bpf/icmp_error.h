@@ -86,7 +86,7 @@ __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, st
 
 /*
  * Selects a target for an ICMP error that matches no flow, and fills in scratch->rewrite. This works only for direct
- * server return and :per-datagram listeners.
+ * server return and :per-datagram listeners, which need no flow to find a target.
  */
 __noinline bool quote_select_target(hook_context *context, struct scratch *scratch)
 {
@@ -100,12 +100,15 @@ __noinline bool quote_select_target(hook_context *context, struct scratch *scrat
 	error = scratch->packet.key;
 	scratch->packet.key = scratch->quote.key;
 	service = listener_find(&scratch->packet);
-	/* With direct server return, all nodes use the same hash, so hashing the quoted packet finds its target. */
+	/*
+	 * With direct server return, hashing the quoted packet finds its target. This works even if another node
+	 * forwarded the connection, because all nodes use the same hash.
+	 */
 	if (service && (mode_needs_no_record(service) || service->flags & SERVICE_PER_DATAGRAM)) {
 		scratch->service = *service;
 		/*
-		 * With :per-datagram, any target may have sent the quoted packet. Errors are balanced like datagrams,
-		 * so repeated errors eventually reach every target.
+		 * With :per-datagram, any target may have sent the quoted packet. ICMP errors are balanced like
+		 * datagrams, so a repeated error eventually reaches the right target.
 		 */
 		is_found =
 			!assign_target(scratch, settings) &&

@@ -21,7 +21,8 @@
 /*
  * Whether a stored flow still matches the one that Weir would create now.
  *
- * flow.source is ignored on purpose: different values can mean the same address.
+ * Compares the NAT source address rather than its index (flow.source), because different indices can refer to the same
+ * address.
  */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {
@@ -52,14 +53,14 @@ __noinline bool find_datagram_record(struct scratch *scratch)
 /*
  * Stores a datagram's flow, without source NAT.
  *
- * If a client socket reaches one target through two VIPs, the replies look identical. They are then all sent from one
- * of the VIPs.
+ * If a client socket reaches one target through two VIPs, Weir cannot tell which VIP a reply belongs to. All replies
+ * then get the same VIP as their source address.
  */
 static __always_inline enum step insert_datagram_record(struct flow_entry *entry)
 {
 	int id = flow_find(entry, DIRECTION_REPLY, PER_DATAGRAM);
 
-	/* A reply must match only one record, so the new record replaces the old one. */
+	/* A reply must match only one record, so remove any record that matches the same replies as the new one. */
 	if (id >= 0)
 		remove_duplicate(id, flow_word(&entry->flow));
 	/* If an older flow that is not :per-datagram matches the same replies, the older flow keeps receiving them. */

@@ -139,13 +139,16 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 	movable = may_move(packet, &entry->flow);
 	served = entry->flow.target == chosen ||
 		 may_serve(packet, entry->flow.target, is_udp(packet) ? SERVES_DATAGRAMS : SERVES_NEW);
-	/* The client port may already reach this target through another VIP. If so, the flow needs another target. */
+	/*
+	 * The client may already be connected to this target from the same port, through another VIP. The replies of
+	 * both flows would look the same, so this flow needs another target.
+	 */
 	taken = movable && assignment_conflicts(scratch, entry->flow.target);
 	if (served && !taken && !(entry->flow.answered & ANSWERED_DIRECT) && !is_retry_due(scratch, settings))
 		return STEP_TRACK_UNCONFIRMED_REQUEST;
 	/*
-	 * ANSWERED_DIRECT means that this client port was connected to the target without the VIP. That connection may
-	 * have ended by now, so the flag is no reason to refuse the packet.
+	 * Ignore ANSWERED_DIRECT when deciding whether to refuse the packet. The flag means that this client port was
+	 * connected to the target without the VIP, but that connection may have ended by now.
 	 */
 	scratch->reason = taken ? REASON_REPLY_TAKEN : served || !is_syn(packet) ? REASON_NONE : REASON_NO_TARGET;
 	if (movable)
@@ -242,7 +245,8 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 	retries = retries_of(&scratch->entry.flow);
 	if (retries && scratch->service.flags & SERVICE_STORED) {
 		/*
-		 * The client may have reached a working target in the meantime, so check the persistence table first.
+		 * Another connection of this client may already have found a working target, so check the persistence
+		 * table first.
 		 */
 		int stored = persistent_target(&scratch->packet, &scratch->service, &scratch->choice);
 

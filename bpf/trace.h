@@ -139,10 +139,10 @@ __noinline bool trace_matches(bool is_handled)
 }
 
 /*
- * Adds a reason code to the trace if its counter has changed since the last call. Call it before and after processing a
- * packet.
+ * Adds a reason code to the trace if that reason's counter has changed since the last call. Call this function before
+ * and after processing a packet.
  *
- * The counters exist anyway, so this method costs nothing for untraced packets.
+ * The counters exist anyway, so finding the reason this way costs nothing for untraced packets.
  */
 __noinline bool trace_sample_reason(__u32 reason)
 {
@@ -201,7 +201,8 @@ static __always_inline bool trace_is_active(void)
 }
 
 /*
- * Starts tracing a packet if it may match the filter. Overwrites *scratch, so call this before processing the packet.
+ * Starts tracing a packet, unless the trace filter already rules it out. Overwrites *scratch, so call this before
+ * processing the packet.
  */
 __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum trace_hook hook)
 {

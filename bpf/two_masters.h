@@ -103,10 +103,8 @@ static __always_inline void note_announcement(const struct packet *packet, const
 		return;
 	}
 	/*
-	 * Record the announcement only if its source MAC is not ours. A sender with our MAC gives the same ARP replies
-	 * as we do, so there is no conflict.
-	 *
-	 * A host with two interfaces in one network receives its own announcements.
+	 * Ignore announcements from our own MAC addresses, which we receive if two of our interfaces are in one
+	 * network. A sender with our MAC gives the same ARP replies as we do, so there is no conflict.
 	 */
 	if (!is_local_mac(local_mac_key(ethernet->h_source, ANY_INTERFACE)))
 		bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
@@ -116,8 +114,8 @@ static __always_inline void note_announcement(const struct packet *packet, const
  * Gives another VRRP master the first chance to answer an ARP or NDP request, if it announced the address recently.
  * Returns true if we should stay silent.
  *
- * We do answer a retry, but only after half a second, because Linux can send two requests at once. Real retries take
- * one second (RFC 4861 section 10).
+ * We do answer a retry. A request within half a second of the first is not a retry, because Linux can send two requests
+ * at once. Real retries come after one second (RFC 4861 section 10).
  */
 static __always_inline bool is_first_attempt(const struct packet *packet, const struct ethhdr *ethernet,
 					     struct announcement_key *key, const struct settings *settings)
@@ -138,7 +136,10 @@ static __always_inline bool is_first_attempt(const struct packet *packet, const 
 	dropped = bpf_map_lookup_elem(&announcements, key);
 	if (!dropped || now - *dropped > announcement_age)
 		return !bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
-	/* Linux can send two requests at once for an IPv6 gateway; see rt6_probe() in the kernel. */
+	/*
+	 * A second request this soon is not a retry. Linux can send two at once for an IPv6 gateway; see rt6_probe() in
+	 * the kernel.
+	 */
 	if (now - *dropped < settings->hz / 2)
 		return true;
 	set_origin(key, packet->interface, no_mac);
@@ -158,13 +159,16 @@ __noinline bool is_left_to_other_master(hook_context *context, struct packet *pa
 	struct announcement_key key = {};
 	enum resolution resolution;
 
-	/* The sender of a unicast request already uses this host's MAC, so never drop such a request. */
+	/* Never drop a unicast ARP or NDP request, because its sender already uses this host's MAC. */
 	if (!packet || !ethernet || !settings->replicates || !(ethernet->h_dest[0] & 1) || packet->flags & PACKET_VLAN)
 		return false;
 	resolution = ethernet->h_proto == bpf_htons(ETH_P_ARP) ?
 			     read_arp(context, &key.address) :
 			     read_neighbour_discovery(context, packet, &key.address);
-	/* Check own_addresses for incoming frames only. This host may announce a new VIP before that map is updated. */
+	/*
+	 * Skip the own_addresses check for outgoing frames, because this host may announce a new VIP before it is in
+	 * that map.
+	 */
 	if (resolution == RESOLUTION_NONE || (!packet->egress && !bpf_map_lookup_elem(&own_addresses, &key.address)))
 		return false;
 	if (resolution == RESOLUTION_REQUEST)

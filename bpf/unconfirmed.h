@@ -104,7 +104,7 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
  * Whether a client's packet belongs to this half-open flow. Called when the packet also matches an established or
  * replicated flow.
  *
- * A flow that began without a SYN (PICKED_UP) loses, because its target was only a guess.
+ * Returns false if the half-open flow began without a SYN (PICKED_UP), because its target was only a guess.
  */
 static __always_inline bool belongs_to_half_open_flow(hook_context *context, const struct packet *packet,
 						      const struct flow *flow)
@@ -245,14 +245,14 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 }
 
 /*
- * Notes that a reply arrived on the wrong interface, and so may be forged. The flow gets a longer timeout, but can
- * still be evicted.
+ * Notes that a reply arrived on the wrong interface. The reply may be real, so the flow gets a longer timeout. It may
+ * also be forged, so the flow can still be evicted.
  */
 static __always_inline void note_unproven_reply(const struct packet *packet, struct flow_entry *entry)
 {
 	if (is_udp(packet) || packet->tcp_flags & TCP_RST || entry->flow.answered & ANSWERED_UNPROVEN)
 		return;
-	/* The flow stays half open, so that forged replies cannot fill the flow table. */
+	/* The flow stays half open and can therefore be evicted, so forged replies cannot fill the flow table. */
 	entry->flow.answered |= ANSWERED_UNPROVEN;
 	record_write(entry, HALF_OPEN);
 }
@@ -274,8 +274,8 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	if (must_defer_to_tc(packet, &scratch->rewrite.hop))
 		return STEP_DEFER;
 	/*
-	 * The PROXY header is sent only once. After that, drop any SYN-ACK, or a new connection would open without a
-	 * header.
+	 * This flow's only PROXY header has been sent. Drop any later SYN-ACK, or the client could complete a second
+	 * handshake and get a connection without a header.
 	 */
 	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
 		return refuse(scratch, REASON_HEADER_PENDING);

@@ -36,8 +36,8 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
 }
 
 /*
- * Whether the table is too full to keep this timed-out flow. Flows that may be forged go first, so that a flood does
- * not displace real connections.
+ * Whether the table is too full to keep this timed-out flow. Flows that may be forged are freed sooner, so that a flood
+ * does not displace real connections.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -73,8 +73,8 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*
-	 * With direct server return, we see the client's FIN but never the target's. So use the short closing timeout
-	 * only if there are too many UDP and DSR flows.
+	 * With direct server return, we see the client's FIN but never the target's, so the target may still be
+	 * sending. Use the short closing timeout only if there are too many UDP and DSR flows.
 	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
@@ -83,7 +83,10 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 		       retention;
 }
 
-/* Returns how long a flow may go without packets before it counts as idle. Idle flows are still forwarded. */
+/*
+ * Returns how long a flow may go without packets before it is marked as idle. An idle flow stays in the table, and can
+ * resume.
+ */
 static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word, const struct settings *settings)
 {
 	__u32 timeout = flow_timeout(flow_proxy(flow), state_of(word), flow->protocol);
@@ -93,8 +96,8 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 }
 
 /*
- * Whether this timed-out flow counts as a failed handshake. A NAT flow that got an unverified reply may have succeeded,
- * so it does not count.
+ * Whether this timed-out flow counts as a failed handshake. A NAT flow does not count if it got a reply on an
+ * unexpected interface, because its handshake may have succeeded.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -182,8 +185,8 @@ __noinline int flow_examine(__u32 id)
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
 		/*
-		 * Half-open DSR flows normally get a long timeout. Use the short SYN timeout if the client has sent
-		 * only a SYN.
+		 * has_timed_out() gives every half-open DSR flow a long timeout. If the client has sent nothing after
+		 * its SYN, apply the short SYN timeout instead.
 		 */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
@@ -272,8 +275,8 @@ __noinline int bucket_examine(__u32 number)
 		if (bucket->tag[way] <= TAG_V6_ADDRESSES)
 			continue;
 		/*
-		 * Cap the flow's age so that it cannot wrap around. The extra second (hz) allows for flows created just
-		 * after "now".
+		 * Cap the flow's age so that it cannot wrap around. The extra second (hz) allows for flows that another
+		 * CPU created after we read "now".
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))

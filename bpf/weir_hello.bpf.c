@@ -56,8 +56,8 @@ static __always_inline bool flow_may_appear(struct scratch *scratch)
 }
 
 /*
- * Tells the client that forwarding failed. With SNI routing, the client may already be connected to Weir, and then gets
- * an RST.
+ * Tells the client that forwarding failed. If Weir has already completed the client's handshake for SNI routing, it
+ * sends an RST.
  */
 __noinline int bind_reject(hook_context *context, struct scratch *scratch)
 {

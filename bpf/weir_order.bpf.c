@@ -133,8 +133,8 @@ __noinline int order_locate(__u32 index)
 }
 
 /*
- * Prefetches the flows for a batch of commands. Returns false at the end of the list. Hashing has its own loop so that
- * the prefetches run back to back.
+ * Prefetches the flows for a batch of commands. Returns false at the end of the command list. The first loop computes
+ * all the hashes, so that the prefetches in the second loop run back to back.
  */
 __noinline bool order_prefetch(__u32 first)
 {
@@ -147,7 +147,10 @@ __noinline bool order_prefetch(__u32 first)
 
 		if (!bucket)
 			return false;
-		/* Prefetch both slots that the flow may use. FAMILY_V6 here just means "two slots". */
+		/*
+		 * Prefetch both slots that the flow may use. An IPv6 record fills two slots, so pass FAMILY_V6 even for
+		 * IPv4.
+		 */
 		bucket_prefetch(bucket, pair_of(ids[i]), FAMILY_V6);
 	}
 	return true;

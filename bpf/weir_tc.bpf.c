@@ -77,8 +77,8 @@ static __always_inline int hand_over(hook_context *context)
 }
 
 /*
- * Whether a peer has already translated this reply. If so, prepares to forward it unchanged. The kernel would drop it,
- * because its source is our own VIP.
+ * Whether a peer has already translated this reply. If so, prepares to forward it unchanged. We cannot leave that to
+ * the kernel, which would drop a packet whose source is our own VIP.
  */
 __noinline bool find_translated_reply(hook_context *context, struct scratch *scratch)
 {

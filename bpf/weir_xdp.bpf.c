@@ -84,7 +84,7 @@ int weir_xdp(struct xdp_md *context)
 SEC("xdp.frags")
 int weir_xdp_local(struct xdp_md *context)
 {
-	/* XDP cannot detect a partial checksum reliably, but TC can. So all suspect packets go to TC. */
+	/* XDP cannot detect a partial checksum reliably, but TC can. So every packet that might have one goes to TC. */
 	return xdp_main(context, true);
 }
 

@@ -55,8 +55,8 @@ struct failure {
 WEIR_ASSERT_SIZE(struct failure, 80);
 
 /*
- * Remembers a failed connection, so that its failure is counted only once. flow/late_replica.h also uses it to remember
- * unknown connections.
+ * Remembers a failed connection, so that its failure is counted only once. flow/late_replica.h also uses this struct,
+ * while it waits for a peer to replicate a connection.
  */
 struct failure_mark {
 	__u32 hash;

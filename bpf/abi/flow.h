@@ -180,7 +180,8 @@ struct flow {
 	 * Selects the NAT source address:
 	 * - full NAT: an index in the map "sources", or SOURCE_VIP to use the VIP
 	 * - plain NAT: always 0
-	 * - direct server return: always SOURCE_VIP
+	 *
+	 * Direct server return does no NAT, but sets SOURCE_VIP so that flows to different VIPs stay distinct.
 	 */
 	__u8 source;
 	__u8 mode;	    /* enum flow_mode */

@@ -132,7 +132,7 @@ struct hello {
 	__u16 window;  /* the client's latest TCP window */
 	__u16 client_mss;
 	__u16 replay_mss;
-	__u16 owed;	       /* how many of the client's bytes Weir has acknowledged */
+	__u16 owed;	       /* the number of client bytes that Weir has ACKed, and so owes the target */
 	__u16 fin;	       /* the stream offset of the client's FIN, plus 1; 0: no FIN yet */
 	__u16 earlier_target;  /* the last target that served this client port, as index + 1; 0 if none */
 	__u8 way;
@@ -143,7 +143,7 @@ struct hello {
 	 */
 	__u8 outcome;
 	__u8 tries;    /* the number of transmissions to the target in the current stage */
-	/* Weir triggers the timeout handler by injecting a packet. This field counts those packets; see sni/tick.h. */
+	/* The number of packets that Weir has injected to run this connection's timeout handler; see sni/tick.h. */
 	__u8 wakeups;
 	__u8 closed;   /* the FINs seen so far: FLOW_FIN_CLIENT, FLOW_FIN_TARGET, or both */
 	__u8 reset;    /* true if the client was sent an RST; the RST is repeated if the client keeps sending */

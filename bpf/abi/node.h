@@ -140,7 +140,7 @@ struct settings {
 	__u32 replicates;
 	/*
 	 * A hash filter for skipping unrelated traffic quickly. If an address hashes to a set bit, it is neither a VIP
-	 * nor a NAT source address. Removing a VIP does not set its bit again.
+	 * nor a NAT source address. Adding a VIP clears its bit, and the bit stays clear after the VIP is removed.
 	 */
 	__u32 no_vips[4];
 	__u32 source_rate; /* the limit on new connections per client and second, if SETTINGS_LIMIT_SOURCES is set */
@@ -193,8 +193,8 @@ WEIR_ASSERT_SIZE(struct settings, 320);
 struct waiting_line {
 	__u32 interface; /* the veth interface that fragments are sent to; 0: there is no queue */
 	/*
-	 * The number of queued packets, whether or not they are fragments. TCP segments also wait here until the target
-	 * acknowledges the PROXY header.
+	 * The number of queued packets. Despite the name, this includes TCP segments that wait in this queue until the
+	 * target acknowledges the PROXY header.
 	 */
 	__u32 fragments;
 	__u32 seen;	 /* when a fragment was last queued */
@@ -252,7 +252,7 @@ struct expiry {
 	__u32 counting; /* the number of half-open flows that the current scan has found so far */
 	__u32 cursor;	 /* the next bucket to scan */
 	__u32 jiffies;	 /* the timer copies jiffies here for user space to read */
-	/* The number of buckets left in the current keepalive scan (ORDER_PROBE_ALL). */
+	/* The number of buckets whose flows have yet to be marked for keepalive probing (ORDER_PROBE_ALL). */
 	__s64 unmarked;
 };
 WEIR_ASSERT_SIZE(struct expiry, 80);

@@ -88,7 +88,7 @@ struct flow_order {
 	__u32 index;   /* the target's index */
 	union {
 		__u32 acknowledgment;  /* the value of flow.acknowledgment */
-		__u32 sequence_offset; /* flow.sequence_offset, for both upgrades and replication */
+		__u32 sequence_offset; /* a copy of flow.sequence_offset; used by upgrades and replication */
 	};
 	/* For a half-open flow, the sequence number of the client's first byte. See mode/proxy_protocol.h. */
 	__u32 first_sequence;

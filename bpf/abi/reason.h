@@ -16,7 +16,7 @@
  * 2. The number, which must never change.
  * 3. What happens to the packet. PASSED means that the kernel gets it, and TAKEN that SNI routing consumes it.
  *    PASSED_REWRITTEN means that the kernel gets the translated packet, and routes it.
- *    DROPPED_ELSEWHERE means that it is dropped without a call to refuse().
+ *    DROPPED_ELSEWHERE means that it is dropped outside Weir's usual drop path, for example by a NIC.
  * 4. The severity on the dashboard: HARMLESS, WARN or BAD.
  * 5. The explanation for operators.
  *

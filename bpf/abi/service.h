@@ -7,7 +7,10 @@
 
 /* clang-format off */
 
-/* The key for looking up a listener. Keep the port last: port ranges use a longest prefix match on this struct. */
+/*
+ * The key for looking up a listener. Keep the port last: port ranges are stored as prefixes of this struct, and each
+ * prefix must cover all the other fields.
+ */
 struct service_key {
 	__be32 address[4];
 	__u32 interface; /* the interface that the listener is bound to; 0 if it is bound to a VIP instead */

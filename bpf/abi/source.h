@@ -35,7 +35,9 @@ WEIR_ASSERT_SIZE(struct port_slot, 8);
 struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* incremented whenever a slot of this set is reserved */
-	/* Remembers a client that passed a SYN challenge. Stored here only because these bytes were free. */
+	/*
+	 * Remembers a client that passed a SYN challenge. Unrelated to the slots: this struct just had 4 spare bytes.
+	 */
 	__u32 proof;
 };
 WEIR_ASSERT_SIZE(struct port_set, 128);

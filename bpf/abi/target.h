@@ -95,7 +95,10 @@ struct target_counters {
 	__u64 connections;	  /* the total number of flows that were ever established */
 	/* Flows that are currently established or closing. */
 	__s64 active;
-	/* The number of half-open flows. If the table is full, a flow stays in this count even after its handshake. */
+	/*
+	 * The number of half-open flows. Also includes connections that completed their handshake while the flow table
+	 * was full (FLOW_GUEST).
+	 */
 	__s64 half_open;
 	__u64 syns;		  /* new TCP connections sent to the target, not counting retransmissions */
 	__u64 handshakes;	  /* completed handshakes */

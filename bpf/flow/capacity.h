@@ -23,8 +23,9 @@ static __always_inline bool is_forgeable(const struct flow *flow)
 static __always_inline bool is_full_for_forgeable(const struct expiry *expiry, const struct settings *settings)
 {
 	/*
-	 * Forgeable flows may fill half of the table, but never its last quarter. If all proxies use DSR, there are no
-	 * other connections to protect, so no limit applies.
+	 * UDP and DSR flows reach their limit when they fill half of the table, or when all flows together fill three
+	 * quarters (high_watermark). If all proxies use DSR, there are no other connections to protect, so no limit
+	 * applies.
 	 */
 	return expiry && !(settings->flags & SETTINGS_ONLY_DSR) &&
 	       (expiry->flows >= settings->high_watermark || expiry->datagrams >= settings->high_watermark / 3 * 2);

@@ -50,8 +50,8 @@ struct conflicts {
 	/* How many flows from this client port cannot be evicted. Hash collisions can inflate the count. */
 	__u32 unevictable;
 	/*
-	 * The first 8 bytes and the id of the record to remove, if the result is CONFIRM_AFTER_CLEANUP. The 8 bytes let
-	 * the caller detect that the record was reused for another client.
+	 * The record to remove, if the result is CONFIRM_AFTER_CLEANUP. "obsolete" is its id. "obsolete_word" is a copy
+	 * of its first 8 bytes, which lets the caller detect that the record was reused for another client.
 	 */
 	__u64 obsolete_word;
 	__u64 obsolete;
@@ -228,8 +228,8 @@ static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry
 }
 
 /*
- * Marks a flow as established when one of its packets arrives. If there are too many established flows, the flow is
- * still forwarded but is not marked.
+ * Marks a flow as established when one of its packets arrives. If the limit on established flows has been reached, the
+ * flow is still forwarded but is not marked.
  */
 __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64 word)
 {

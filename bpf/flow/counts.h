@@ -77,8 +77,8 @@ static __always_inline bool claim_slot(struct target_counters *counters, int slo
 }
 
 /*
- * Each target has a few slots for counting traffic per proxy. This function gives the proxy a slot and counts the
- * packet. If all slots are in use, it uses a hash map.
+ * Each target has a few slots for counting traffic per proxy. This function counts a packet for a proxy that has no
+ * slot yet. It claims a free slot, or uses a hash map if all slots are in use.
  */
 __noinline int count_traffic_without_slot(__u32 proxy, __u32 target, enum direction direction, __u32 bytes)
 {
@@ -153,7 +153,9 @@ static __always_inline void count_handshake(struct target_counters *counters, __
 	counters->handshake_resets += event == HANDSHAKE_REFUSED;
 	counters->handshake_timeouts += event == HANDSHAKE_TIMED_OUT;
 	counters->early_resets += event == HANDSHAKE_THEN_RESET;
-	/* A target can fail for one proxy and work for another, for example on a different port. */
+	/*
+	 * Also count per proxy. A target can fail for one proxy and work for another, for example on a different port.
+	 */
 	if (likely(counters->proxies[0] == proxy))
 		counters->proxy_handshakes[0].events[event]++;
 	else if (counters->proxies[1] == proxy)

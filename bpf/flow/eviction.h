@@ -17,7 +17,10 @@
 
 /* The highest LRU timestamp. Each bucket has its own clock, which ticks whenever one of its half-open flows is used. */
 #define LRU_MAX 0x7ffe
-/* Connections over the flow limit are called guests. This bit makes the LRU evict half-open flows before guests. */
+/*
+ * Set in the LRU timestamp of a "guest", a connection over the flow limit. The bit makes guests look newer than
+ * half-open flows, which are therefore evicted first.
+ */
 #define LRU_GUEST 0x8000
 #define LRU_NEVER 0xffff
 
@@ -177,7 +180,10 @@ static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, co
 	lru_touch(bucket, way, entry->flow.state);
 	/* The first 8 bytes mark the slot as used. Writing them after the body hides partial records from readers. */
 	__sync_lock_test_and_set((__u64 *)flow, flow_word(&entry->flow));
-	/* Another CPU may have seen this slot as free. The changed counter makes that CPU choose again. */
+	/*
+	 * Another CPU may have seen this slot as free. That CPU rechecks this counter before it inserts, and so will
+	 * choose a slot again.
+	 */
 	bucket->inserts++;
 }
 

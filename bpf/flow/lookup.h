@@ -164,8 +164,8 @@ static __always_inline bool match_short_key(struct found_flow *found, struct flo
 		return false;
 	end = word_at(found->flow, offsetof(struct flow, vip));
 	/*
-	 * A nonzero source means full NAT or DSR. Full NAT replies have their own lookup, and DSR replies bypass this
-	 * host.
+	 * flow->source is set only for full NAT and DSR. Full NAT replies have their own lookup, and DSR replies bypass
+	 * this host.
 	 */
 	if (direction == DIRECTION_REPLY && found->flow->source)
 		return false;
@@ -195,7 +195,7 @@ static __always_inline bool flow_find_fast(struct found_flow *found, struct flow
 	 */
 	way = second_way(found->id, expected);
 	found->id = flow_id(found->id >> WAY_BITS, way);
-	/* IPv6 flows miss their two preferred slots more often than IPv4 flows do. */
+	/* Prefetch only for IPv6, whose flows are more often stored outside their two preferred slots. */
 	if (expected == FAMILY_V6)
 		bucket_prefetch(bucket, way, FAMILY_V6);
 	return match_short_key(found, &bucket->flows[way], key, direction) && state_of(found->word) != FLOW_REPLACED;

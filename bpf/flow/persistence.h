@@ -73,8 +73,8 @@ __noinline int persistence_note(__u32 id)
 		/*
 		 * The client already has a persistence entry. In two cases, just extend its lifetime:
 		 *
-		 * - The entry points to this flow's server. (If the flow is newer than the entry, the port
-		 *   must match too.)
+		 * - The entry has the address of this flow's target. If the flow is newer than the entry,
+		 *   the target's port must match too.
 		 * - An operator cleared the entry while this flow was open, which left a tombstone
 		 *   (family 0). The tombstone must outlive the flow, or the flow would recreate the entry.
 		 */

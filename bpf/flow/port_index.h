@@ -258,7 +258,8 @@ static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 /*
  * Reserves a slot for a port without locking. Returns the slot's position, or NO_SLOT if another CPU won the race.
  *
- * The caller must read the counter "reservations" before it chooses the slot.
+ * "reservations" is the value of set->reservations from before the caller chose the slot. If that counter has changed,
+ * another CPU may have reserved the same port.
  */
 static __always_inline int slot_reserve(struct port_set *set, __u32 position, union slot_word before, __be16 port,
 					__u32 reservations)

@@ -2,8 +2,8 @@
 /*
  * Locked access to flow records.
  *
- * Never edit a half-open or replicated flow in place. Read it into a struct flow_entry, edit that copy, and write it
- * back.
+ * Never edit a half-open or replicated flow in place, because that would bypass its bucket's lock. Read the flow into a
+ * struct flow_entry, edit that copy, and write it back.
  */
 #ifndef WEIR_FLOW_RECORD_H
 #define WEIR_FLOW_RECORD_H
@@ -353,8 +353,8 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 static __always_inline __u32 existing_states(const struct flow *flow)
 {
 	/*
-	 * Another CPU may have just created and confirmed the same UDP flow. A second record could get a different
-	 * target or source port.
+	 * For UDP, search confirmed flows too, because another CPU may have just created and confirmed the same flow. A
+	 * duplicate could get a different target or source port.
 	 */
 	return flow->protocol == IPPROTO_UDP ? HALF_OPEN | CONFIRMED : HALF_OPEN;
 }
@@ -364,7 +364,8 @@ static __always_inline __u32 existing_states(const struct flow *flow)
 /*
  * Adds a flow to the table if it is absent.
  *
- * Keep the duplicate check between vacancy_find() and record_put(). Otherwise, two CPUs could insert the same flow.
+ * The check for an existing flow must stay between vacancy_find() and record_put(). Otherwise, two CPUs could insert
+ * the same flow.
  */
 __noinline enum insert_result record_insert(struct flow_entry *entry)
 {

@@ -66,7 +66,10 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	 * first retransmitted SYN.
 	 */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
-	/* Clients retransmit a SYN at 1 s and 3 s, so the longer wait needs a flow that lives beyond 3 s. */
+	/*
+	 * Clients retransmit a SYN at 1 s and 3 s. With a 1.5 s timeout, only the SYN at 3 s can go to another target,
+	 * so the flow must still exist then (has_time).
+	 */
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
 
 	return retries_of(flow) &&

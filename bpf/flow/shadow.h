@@ -46,8 +46,9 @@ __noinline bool shadow_resolve_target(struct flow_entry *entry)
 	__builtin_memcpy(key.address, entry->addresses.target, sizeof(key.address));
 	index = bpf_map_lookup_elem(&target_indices, &key);
 	/*
-	 * A flow from VIP:80 to 10.0.0.1:80 matches both the targets "10.0.0.1:80" and "10.0.0.1:any". If both exist,
-	 * only a listener with several ports uses "10.0.0.1:any".
+	 * The target "10.0.0.1:any" keeps the port that the client connected to. So a flow from VIP:80 to 10.0.0.1:80
+	 * matches both that target and "10.0.0.1:80". If both exist, only a listener with several ports uses
+	 * "10.0.0.1:any".
 	 */
 	if (key.port == entry->flow.vip_port && may_be_in_range(key.port)) {
 		key.port = 0;

@@ -231,7 +231,8 @@ static __always_inline void account_change(__u32 id, struct flow *flow, __u8 fro
 #define CHANGE_TRIES 4 /* a try fails only if another CPU has changed the same flow meanwhile */
 
 /*
- * Changes a flow's state atomically. Returns the old and new state packed for flow_change(), or 0 if nothing changed.
+ * Changes a flow's state atomically. Returns the old and new state in one int, which flow_change() unpacks, or 0 if
+ * nothing changed.
  *
  * Not inlined, so that the BPF verifier checks it only once.
  */

@@ -201,7 +201,7 @@ static __always_inline __u64 first_way(__u64 ways)
 	below -= below >> 1 & 0x5555555555555555ULL;
 	below = (below & 0x3333333333333333ULL) + (below >> 2 & 0x3333333333333333ULL);
 	bit = ((below + (below >> 4)) & 0x0f0f0f0f0f0f0f0fULL) * 0x0101010101010101ULL >> 56;
-	/* In the mask, slot p has bit 16 * (p % 4) + p / 4. */
+	/* Convert the bit number back to a slot number. In the mask, slot p has bit 16 * (p % 4) + p / 4. */
 	return way_of((bit & 7) * 4 + (bit >> 4));
 }
 

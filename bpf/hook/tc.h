@@ -107,8 +107,8 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 	if (options && bpf_skb_adjust_room(context, -options, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO))
 		return false;
 	/*
-	 * Zero the old IP header to remove it from skb->csum. An unchanged IPv4 header already sums to zero, so skip
-	 * it.
+	 * Zero the old IP header to remove it from skb->csum. An IPv4 header already sums to zero, so it needs this
+	 * only if its options were just removed.
 	 */
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :

@@ -54,8 +54,9 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * A local target needs source NAT only if the client has the same address. After a failover, that client's
-	 * packets come back through a peer. Without source NAT, the kernel would drop them as spoofed.
+	 * A target on this host needs source NAT only if the client's address equals the target's. Such a client also
+	 * runs on this host. If the VIP fails over, its packets go to a peer and come back with a local source address.
+	 * Without source NAT, the kernel would drop them as spoofed.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
 		/* A loopback client's packets never leave this host, so that client needs no source NAT. */
@@ -94,7 +95,7 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	/* Use the VIP as the source address if the target is in the VIP's subnet or on this host. */
 	if (!crosses &&
 	    (is_in_network_of(target, entry->addresses.vip) ||
-	     /* A local target has no route to take a source address from. */
+	     /* The source address normally comes from the route to the target, but a local target has no such route. */
 	     (may_be_local && is_on_this_host((struct target *)target))) &&
 	    /* A wildcard listener accepts any destination, so check that the address belongs to this host. */
 	    (service->flags & SERVICE_HAS_VIP || is_own_address(flow->family, entry->addresses.vip))) {
@@ -110,7 +111,7 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
  * Builds the lookup key for a reply in full NAT. The reply lacks the client's address, so the flow is found by its NAT
  * port. Returns false if no flow uses that port.
  *
- * No lock is needed: a stale key matches nothing.
+ * No lock is needed: if another CPU removes the flow meanwhile, the key just matches nothing.
  */
 __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struct flow_key *key)
 {
@@ -184,14 +185,18 @@ static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const
 /*
  * Lets a half-open flow survive one RST from its client. Returns true if the flow is kept.
  *
- * The client may only be resetting a stale connection on the target, and will then send its SYN again.
+ * If the target has a stale connection from the same NAT port, it answers the SYN with a plain ACK. The client then
+ * sends an RST, and repeats its SYN.
  */
 static __always_inline bool full_nat_outlives_reset(const struct packet *packet, struct flow_entry *entry)
 {
 	if (!is_full_nat(&entry->flow) || !(packet->tcp_flags & TCP_RST) || entry->flow.state != FLOW_SYN_SENT ||
 	    entry->flow.answered & ANSWERED_RESET)
 		return false;
-	/* Keeping the flow lets the next SYN use the same NAT port, which the RST has just freed on the target. */
+	/*
+	 * The RST clears the target's stale connection from this NAT port. Keep the flow, so that the client's next SYN
+	 * uses the cleared port.
+	 */
 	entry->flow.answered |= ANSWERED_RESET;
 	record_write(entry, HALF_OPEN);
 	return true;

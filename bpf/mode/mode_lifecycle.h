@@ -191,8 +191,8 @@ static __always_inline bool mode_is_guarded(const struct flow *flow)
 }
 
 /*
- * Whether Weir must check that the target's socket is still open before it forwards the client's data. This prevents
- * forged PROXY headers; see mode/proxy_guard.h.
+ * Whether Weir must check that the target's socket is still open before it forwards the client's data. If the socket is
+ * gone, the data could open a new connection with a forged PROXY header; see mode/proxy_guard.h.
  */
 static __always_inline bool mode_confirmed_needs_probe(hook_context *context, struct packet *packet, struct flow *flow)
 {
@@ -200,8 +200,9 @@ static __always_inline bool mode_confirmed_needs_probe(hook_context *context, st
 }
 
 /*
- * Whether Weir must first check that the target's socket is still open. This prevents forged PROXY headers; see
- * mode/proxy_guard.h. For half-open or replicated flows only.
+ * Whether Weir must check that the target's socket is still open before it forwards this packet. If the socket is gone,
+ * the packet could open a new connection with a forged PROXY header; see mode/proxy_guard.h. For half-open or
+ * replicated flows only.
  */
 static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, struct scratch *scratch)
 {

@@ -175,12 +175,14 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
 }
 
 /*
- * Whether Weir may report this MTU in an ICMP error. In full NAT, clients share a source address, so one client's tiny
- * MTU would affect them all.
+ * Whether Weir may report this MTU in an ICMP error. A target caches one path MTU per address. In full NAT, clients
+ * share a source address, so one client's tiny MTU would affect them all.
  */
 static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
 {
-	/* IPv6 already has a minimum MTU, so flows translated between IPv4 and IPv6 need no check. */
+	/*
+	 * Flows translated between IPv4 and IPv6 are exempt from SHARED_MTU_MIN, because IPv6 has its own minimum MTU.
+	 */
 	return !to_target || (rewrite->mode & (MODE_FULL_NAT | MODE_CROSS_FAMILY)) != MODE_FULL_NAT ||
 	       mtu >= SHARED_MTU_MIN;
 }

@@ -76,7 +76,7 @@ static __always_inline bool nat_note_early_fin(hook_context *context, const stru
 
 /*
  * Handles a client's packet on a half-open flow. Returns true if the flow may now become established. UDP needs a
- * second packet, which keeps out floods from random addresses.
+ * second packet from the same client, which a flood from random addresses does not send.
  *
  * An RST during the handshake removes the flow. If the RST was forged, the client recovers by resending its SYN.
  */

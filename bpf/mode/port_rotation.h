@@ -14,8 +14,8 @@
  * The order is the same in every cycle, so an eavesdropper can learn it and predict ports. Only TCP sequence numbers
  * then protect the connections against forged packets.
  *
- * Ideally, a target would have one counter for each NAT source address. It has only a few, so addresses may have to
- * share a counter, and then reuse their ports sooner. All VIPs that serve as source addresses share one counter.
+ * Each target has only a few counters, so several NAT source addresses may have to share one. Those addresses then
+ * reuse their ports sooner. All VIPs that serve as source addresses share one counter.
  */
 #ifndef WEIR_MODE_PORT_ROTATION_H
 #define WEIR_MODE_PORT_ROTATION_H
@@ -56,8 +56,8 @@ static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 	const __u32 mask = covering_mask(last + 1) >> 1;
 
 	/*
-	 * The reversible hash needs a power-of-two range, so each round hashes only 0 to "mask". The round then
-	 * reverses the whole range, so that the next round hashes the remaining numbers.
+	 * The hash is a permutation only on a power-of-two range, so each round hashes only 0 to "mask". The round then
+	 * mirrors the whole range (n becomes last - n), so that the next round hashes the remaining numbers.
 	 */
 #pragma unroll
 	for (int round = 0; round < 4; round++) {

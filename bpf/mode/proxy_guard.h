@@ -42,7 +42,10 @@
 #define TARGET_COOKIE_SECONDS 125 /* Linux's maximum SYN cookie lifetime (120 s), plus a margin */
 #define FIN_WAIT_SECONDS 55 /* a target keeps its socket at least this long after its FIN (Linux's default is 60 s) */
 
-/* Wait at most 1/10 s for the target to answer a probe. The answer may go to another node. */
+/*
+ * Wait at most 1/10 s for the target to answer a probe, because the answer may go to another node and never arrive
+ * here.
+ */
 #define GUARD_TIMEOUT_DIVISOR 10
 
 /*
@@ -64,14 +67,17 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 /* Whether the target may already have closed its socket for this connection, judging by the FINs seen so far. */
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
-	/* In this state we don't know when the target sent its FIN, so assume the worst: at the start of the flow. */
+	/*
+	 * The target's socket can time out FIN_WAIT_SECONDS after its FIN. In this state we don't know when that FIN
+	 * was sent, so count from the start of the flow to be safe.
+	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
 	/*
-	 * Both ends have sent a FIN. Block further data if the target's socket may be gone. A new SYN from the client
-	 * (FLOW_REOPENING) also removes the socket, by ending its TIME-WAIT.
+	 * Both ends have sent a FIN. Block further data if the target's socket may be gone. For example, a new SYN from
+	 * the client (FLOW_REOPENING) may have ended the socket's TIME-WAIT.
 	 */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
 	    (!(flow->answered & GUARD_FIN_TRUSTED) || flow->flags & (FLOW_CLOSED_BY_TARGET | FLOW_REOPENING)))
@@ -107,8 +113,9 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
-		 * Trust the first FIN if we know its sequence number. If the target has already closed, we do not need
-		 * the number. A target that closes first keeps its socket in TIME-WAIT, which is safe.
+		 * Trust the first FIN if we know its sequence number, because we can then recognize the target's ACK of
+		 * it. If the target closed first, we do not need the number: its socket stays in TIME-WAIT, which keeps
+		 * the client from reopening the connection without a SYN.
 		 */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
@@ -153,8 +160,8 @@ static __always_inline bool shadow_awaits_reply(struct flow_entry *entry, const 
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Nonzero means "probe sent". This field later doubles as the time of the target's FIN, for which 1 is the most
-	 * cautious guess.
+	 * Nonzero means "probe sent". Later, this field is read as the time of the target's FIN. 1 is the earliest
+	 * possible time, so Weir will block packets too early rather than too late.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();

@@ -24,7 +24,8 @@
 
 /*
  * The maximum number of source ports to try for a new flow. It is high because a busy target can have most ports in
- * TIME-WAIT. Such a port accepts a random sequence number at most half the time.
+ * TIME-WAIT. The target accepts a SYN from such a port only if its sequence number is ahead of the old connection's,
+ * which happens at most half the time.
  */
 #define PORT_TRIES 64
 #define FRESH_TRIES 8 /* after this many tries, settle for a recently used port */
@@ -79,8 +80,9 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 }
 
 /*
- * Rates a source port that may still be in TIME-WAIT on the target. The new SYN needs a higher sequence number than the
- * old connection. The stored number is approximate, so we add a margin.
+ * Returns the cost of reusing a source port that may still be in TIME-WAIT on the target. The new SYN needs a higher
+ * sequence number than the old connection. The slot stores the old sequence number only approximately, so we add a
+ * margin.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
@@ -91,8 +93,8 @@ static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u3
 	if (!is_in_time_wait(slot, settings))
 		return PORT_FRESH;
 	/*
-	 * "ahead" counts steps of 128 MiB. The old connection may have sent more data after its sequence number was
-	 * stored, so one step is not enough.
+	 * "ahead" is the new sequence number minus the old connection's, in steps of 128 MiB. Require two steps,
+	 * because the old connection may have sent more data after its number was stored.
 	 */
 	return ahead >= 2 && ahead < TIME_WAIT_SEQUENCES / 2 ? PORT_TIME_WAIT : PORT_MAY_COLLIDE;
 }
@@ -120,7 +122,7 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 
 /*
  * Whether replies to this NAT source port could be mistaken for requests to a listener. Call this only for a port that
- * some listener uses.
+ * some listener uses: any port outside the listeners' port ranges is assumed to collide with a single-port listener.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -129,8 +131,8 @@ __noinline bool collides_with_listener(struct flow_entry *entry)
 	if (!entry || !may_be_in_range(entry->flow.source_port))
 		return true;
 	/*
-	 * Avoiding a listener's port range on every address could leave too few ports. So avoid the range only on the
-	 * listener's own VIP.
+	 * Source NAT must avoid a listener's port range, but doing so on every address could leave too few ports. So
+	 * avoid the range only if the NAT source address is the listener's VIP.
 	 */
 	source_address(source, &entry->flow, entry->addresses.vip, 4);
 	return listener_at(source, entry->flow.source_port, entry->flow.protocol, translated_family(&entry->flow));
@@ -264,7 +266,7 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 
 /*
  * Packs the target and the current jiffy into one number. port_choose() uses it to remember, for one jiffy, that the
- * target is flooded.
+ * target is under a SYN flood.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {

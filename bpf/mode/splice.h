@@ -51,8 +51,8 @@ static __always_inline bool is_binding(const struct flow *flow)
 }
 
 /*
- * The SYN proxy (weir_hello) handles its own handshakes. Returns true for their packets, so that the caller can skip
- * them.
+ * Whether the packet belongs to a handshake that the SYN proxy (weir_hello) handles, so that the caller can skip the
+ * packet.
  */
 static __always_inline bool splice_ignores(const struct packet *packet, const struct flow *flow,
 					   enum direction direction)

@@ -110,7 +110,10 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.answered = order->answered;
 	entry->flow.owner = 0;
 	entry->flow.target = index;
-	/* UDP flows use this field for other purposes. An older Weir may have left it unset, so use a default. */
+	/*
+	 * For UDP, this union holds udp_timeout if the flow is half-open, and otherwise target_checked. An older Weir
+	 * may have left those unset, so reset them.
+	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :
 								      entry->flow.seen;

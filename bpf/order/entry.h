@@ -62,31 +62,36 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 	return flow->source_port || flow->scales;
 }
 
-/* The longest time that a peer's report should take to arrive, even under overload. */
+/* The longest time that a peer's report of a FIN or RST should take to arrive, even under overload. */
 #define MAX_REPORT_DELAY_SECONDS 5
 
 /*
- * Whether a peer's report of a FIN or RST applies to this flow. If the reported connection is older, it was an earlier
- * one from the same port.
+ * Whether a peer's report of a FIN or RST applies to this flow. If the reported connection is older than this flow, it
+ * was an earlier connection from the same port.
  *
- * The margin allows for replication delay. It is wider for flows whose close cannot be detected by keepalive probes.
+ * The ages are compared with a margin for replication delay. The margin is wider for flows whose close cannot be
+ * detected by keepalive probes.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)
 {
 	/*
-	 * Weir cannot probe the target of a DSR flow that was taken over from a peer. A wide margin is safe, because
-	 * such a flow is still forwarded if it is wrongly marked as closed.
+	 * A DSR flow that was taken over from a peer gets the wider time margin, because keepalive probes cannot detect
+	 * its close. This is safe: such a flow is still forwarded if it is wrongly marked as closed.
 	 */
 	bool is_inherited_dsr = flow->mode & MODE_DSR && flow->probes & PROBE_INHERITED;
 	/*
-	 * In full NAT with BGP, the answer to a probe is routed to the peer, so probes fail. A wide margin is safe,
-	 * because an earlier connection rarely has the same random port or sequence offset.
+	 * In full NAT with BGP, keepalive probes cannot detect a close, because their answers are routed to the peer.
+	 * So use the wide margin. Confusion with an earlier connection is unlikely, because it would need the same
+	 * random port or sequence offset.
 	 */
 	__u32 margin = is_inherited_dsr || has_random_translation(flow) ? MAX_REPORT_DELAY_SECONDS * settings->hz :
 									  settings->hz / 2;
 
-	/* The 0.5 s margin sometimes rejects a valid report. Keepalive probes then detect the close later. */
+	/*
+	 * With the 0.5 s margin, a peer's valid report of a closed connection is sometimes rejected. Keepalive probes
+	 * then detect the close later.
+	 */
 	return order->age <= elapsed(flow->created, now) + margin;
 }
 

@@ -47,7 +47,8 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
  * Whether we have already seen this full NAT connection close. If so, the caller must ignore the peer's report that it
  * is open.
  *
- * Both flows use the same NAT port, so storing the peer's flow would evict ours before the peer learns of the close.
+ * The peer's copy of the flow has the same NAT port as ours. Storing it would evict ours before the peer learns of the
+ * close.
  */
 static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
 					    const struct settings *settings)
@@ -83,7 +84,9 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 		return is_closing_here(order, entry, settings) ? ORDER_KEPT : ORDER_DONE;
 	idle = elapsed(flow->seen, jiffies());
 	if (!is_same_connection(id, entry)) {
-		/* The client has reused its port, so the newer connection wins. */
+		/*
+		 * Our flow and the peer's flow are different connections from the same client port. Keep the newer one.
+		 */
 		if (elapsed(flow->created, entry->flow.seen) < order->age)
 			return ORDER_KEPT;
 	} else if (idle < order->idle || idle < 2 * settings->hz || peer_missed_close(order, flow, entry, settings)) {
@@ -202,7 +205,8 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 
 /*
  * When traffic moves to this node, a connection's packets can arrive before the peer's copy of its flow. In that case,
- * take ownership as soon as the copy arrives. Otherwise the peer might never learn that the connection has closed.
+ * take ownership as soon as the copy arrives. Those packets may have closed the connection, and the peer might
+ * otherwise never find out.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

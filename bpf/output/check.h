@@ -36,8 +36,8 @@ static __always_inline bool check_owns(hook_context *context, const struct packe
 		check->has_begun = true;
 	}
 	/*
-	 * A check's map entry outlives its socket, to translate the last packets. Meanwhile, the kernel may give the
-	 * port to another connection.
+	 * A health check's map entry outlives its socket, to translate the last packets. A SYN with a different
+	 * sequence number means that another connection now uses the port.
 	 */
 	if (tcp && is_syn(packet) && check->sequence != tcp->seq)
 		check->has_ended = true;

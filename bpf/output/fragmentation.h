@@ -63,13 +63,16 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	/*
 	 * Make the packet look like a fragment, so that our XDP program leaves it alone when we re-inject it.
 	 *
-	 * Generic XDP sees the packet before TC does, and cannot read the mark in skb->cb.
+	 * Marking the packet in skb->cb is not enough: generic XDP runs before TC, and cannot read skb->cb.
 	 */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;
 		ip->check = checksum_apply(ip->check, IPV4_MORE_FRAGMENTS);
 	}
-	/* The packet is about to go back to ingress. Decrement its TTL as a safeguard against endless loops. */
+	/*
+	 * The packet is about to be re-injected at ingress for splitting. Decrement its TTL as a safeguard against
+	 * endless loops.
+	 */
 	ip->ttl--;
 	ip->check = checksum_apply(ip->check, TTL_DELTA);
 	return true;

@@ -126,7 +126,10 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 	long result = bpf_fib_lookup(context, fib, sizeof(*fib), 0);
 	const struct settings *settings = settings_find();
 
-	/* A full NAT host may disable forwarding to keep clients from reaching the targets directly. */
+	/*
+	 * Retry if forwarding is off. A full NAT host may turn it off on purpose, to keep clients from reaching the
+	 * targets directly.
+	 */
 	if (result != BPF_FIB_LKUP_RET_FWD_DISABLED || !settings->route_interface)
 		return result;
 	fib->ifindex = settings->route_interface;
@@ -270,10 +273,11 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 }
 
 /*
- * A cached next hop towards clients, shared by many flows. Readers take no lock: they copy the entry and verify its
- * hash.
+ * A cached next hop towards clients, shared by many flows. Readers take no lock: they copy the entry and compare its
+ * hash with the hash stored in the flow.
  *
- * A flow stores that hash XORed with its client's address and port, so readers also notice a reused flow record.
+ * The stored hash is XORed with the client's address and port, so the comparison also fails if the flow record was
+ * reused for another client.
  */
 union hop_words {
 	struct hop hop;

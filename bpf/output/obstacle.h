@@ -16,11 +16,14 @@ static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 
 /*
  * The kernel cannot forward to a link-local target, so Weir must send the packet itself. Returns REASON_LINK_LOCAL if
- * that is possible. Any other value is an error.
+ * Weir can send it, or else the reason for dropping it.
  */
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {
-	/* The kernel would look for the target on the incoming interface, so these packets must be dropped. */
+	/*
+	 * Packets like these are normally left to the kernel. But it would look for a link-local target on the incoming
+	 * interface, so they must be dropped.
+	 */
 	if (exceeds_mtu(packet, hop->mtu) || has_inner_vlan_tag(packet) || packet->flags & PACKET_OPTIONS)
 		return REASON_LINK_UNREACHABLE;
 	return packet->ttl <= 1 ? REASON_TTL_EXCEEDED : REASON_LINK_LOCAL;
@@ -85,7 +88,8 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
  * Whether a reply's NAT is postponed until egress. The kernel then sees the target's real address, and can send ICMP
  * errors to it.
  *
- * A VIP assigned to this host also needs this, because the kernel drops incoming packets from its own addresses.
+ * NAT must also wait if the VIP is assigned to this host. The translated reply comes from the VIP, and the kernel drops
+ * incoming packets from its own addresses.
  */
 static __always_inline bool is_translated_at_egress(const struct packet *packet, const struct rewrite *rewrite,
 						    const struct hop *hop)

@@ -55,7 +55,10 @@ static __always_inline bool may_answer(hook_context *context, const struct packe
  */
 static __always_inline __u32 answer_bound(__u32 length)
 {
-	/* A range check is not enough, because older verifiers forget its result when the register is copied. */
+	/*
+	 * Bound the length with a mask. With a range check, older verifiers would forget the bounds when the register
+	 * is copied.
+	 */
 	length -= sizeof(struct iphdr);
 	barrier_var(length);
 	length &= ANSWER_LENGTHS - 1;
@@ -226,15 +229,18 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 		return true;
 	popped->protocol = context->vlan_present ? context->vlan_proto : ethernet->h_proto;
 	popped->tag = context->vlan_present ? context->vlan_tci : bpf_ntohs(inside->tag);
-	/* One pop is enough for two tags, because the kernel then moves the inner tag to the skb's metadata. */
+	/*
+	 * One pop is enough for two tags: the kernel moves the inner tag to the skb's metadata, where it does not
+	 * prevent resizing.
+	 */
 	return !bpf_skb_vlan_pop(context);
 }
 
 /*
  * Makes room for a reply of "length" bytes, not counting the Ethernet header.
  *
- * A pending checksum offload would corrupt the reply. To make the kernel cancel it, we allocate extra bytes and then
- * cut off the old headers.
+ * A pending checksum offload would corrupt the reply. The kernel cancels the offload when the old headers are removed,
+ * so we allocate extra bytes and then cut those headers off.
  */
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
@@ -301,12 +307,15 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 }
 
 /*
- * Returns the MTU to report to the sender. For IPv6 it is never below 1280. Over IPv6 loopback it is exactly 1280,
- * since anything higher may have no effect.
+ * Returns the MTU to report to the sender. For IPv6 it is never below 1280. An IPv6 sender on this host always gets
+ * 1280, because Linux may ignore a higher value.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {
-	/* Linux shrinks a local client's packets only if the reported MTU is below the MTU of the VIP's interface. */
+	/*
+	 * Linux shrinks a local client's packets only if the reported MTU is below the MTU of the VIP's interface. So
+	 * report the minimum MTU to local IPv6 clients.
+	 */
 	return packet->family == FAMILY_V6 && (packet->interface == LOOPBACK_INTERFACE || hop->mtu < IPV6_MINIMUM_MTU) ?
 		       IPV6_MINIMUM_MTU :
 		       hop->mtu;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Replays the client's SYN after a target has refused the connection. See flow/retry.h. */
+/* Replays the client's SYN to try another target, after one has refused the connection. See flow/retry.h. */
 #ifndef WEIR_OUTPUT_RETRY_H
 #define WEIR_OUTPUT_RETRY_H
 

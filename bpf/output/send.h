@@ -82,7 +82,8 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
  * Whether Linux would accept this packet only on the loopback interface. Examples are packets to ::1 and packets with a
  * local source address.
  *
- * Packets translated between IPv4 and IPv6 also go through loopback, to clear their old route.
+ * Packets translated between IPv4 and IPv6 also go through loopback. The redirect clears any route that the kernel
+ * attached for the old IP version.
  */
 static __always_inline bool needs_loopback(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -90,7 +91,10 @@ static __always_inline bool needs_loopback(hook_context *context, struct packet 
 		return true;
 	if (packet->interface == LOOPBACK_INTERFACE)
 		return false;
-	/* IPv6 has no equivalent of route_localnet, so ::1 is valid only on loopback (RFC 4291 section 2.5.3). */
+	/*
+	 * A packet for ::1 must arrive on the loopback interface (RFC 4291 section 2.5.3). IPv6 has no sysctl like
+	 * route_localnet to lift that rule.
+	 */
 	return (rewrite->direction == DIRECTION_FORWARD && packet->family == FAMILY_V6 &&
 		address_is_loopback(FAMILY_V6, rewrite->destination.address)) ||
 	       is_local_source(context, packet, rewrite);
@@ -114,7 +118,7 @@ static __always_inline int deliver_locally(hook_context *context, struct packet 
 
 /*
  * Whether this fragment is moving to a link with a smaller MTU. We leave all such fragments to the kernel, which may
- * need to reassemble them.
+ * need to reassemble the datagram and split it again.
  */
 static __always_inline bool may_be_refragmented(hook_context *context, const struct packet *packet, __u32 mtu)
 {

@@ -36,6 +36,7 @@ static __always_inline void *load_after(__u64 value, const void *pointer)
 {
 	/*
 	 * x86 never reorders loads. arm64 keeps two loads in order if the second address depends on the first result.
+	 * Adding (value & 0) to the pointer creates that dependency.
 	 */
 	if (!is_x86()) {
 		asm volatile("%0 &= 0" : "+r"(value));

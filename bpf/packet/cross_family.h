@@ -44,20 +44,26 @@ static __always_inline bool translate_transport(hook_context *context, const str
 {
 	if (packet->flags & PACKET_LATER_FRAGMENT)
 		return true;
-	/* Apart from the addresses, the IPv4 and IPv6 pseudo headers have the same checksum. */
+	/*
+	 * Apart from the addresses, the IPv4 and IPv6 pseudo headers have the same checksum. So changing the IP version
+	 * needs no extra adjustment.
+	 */
 	if (!rewrite_ports(context, packet->transport, &rewrite->source, &rewrite->destination) ||
 	    !hook_fix_checksum(context, packet, rewrite_address_delta(rewrite),
 			       rewrite_port_delta(rewrite) + mode_delta))
 		return false;
-	/* Undo the address change in skb->csum, because replacing the IP header will apply it again. */
+	/*
+	 * hook_fix_checksum() has applied the address change to skb->csum. Undo that, because replacing the IP header
+	 * will apply the change again.
+	 */
 	if (packet->family == FAMILY_V6)
 		hook_update_checksum(context, (__u16)~checksum_fold(rewrite_address_delta(rewrite)));
 	return true;
 }
 
 /*
- * Returns the IPv6 fragment header if it is the last extension header, or else NULL. Headers after it cannot be
- * removed, because that would change the fragment offsets.
+ * Returns the IPv6 fragment header if it is the last extension header, or else NULL. Translation to IPv4 removes all
+ * extension headers, and removing one after the fragment header would change the fragment offsets.
  */
 static __always_inline const struct ipv6_fragment *final_fragment_header(hook_context *context,
 									 const struct packet *packet)

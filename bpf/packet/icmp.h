@@ -103,7 +103,10 @@ static __always_inline enum reason parse_quote(hook_context *context, const stru
 		return REASON_TRUNCATED;
 	quote->key.source_port = ports->dest;
 	quote->key.destination_port = ports->source;
-	/* A genuine ICMP error goes to the sender of the original packet. Note that quote->key is reversed. */
+	/*
+	 * A genuine ICMP error goes to the sender of the original packet. That sender is quote->key.destination,
+	 * because quote->key has source and destination swapped.
+	 */
 	return same_address(quote->key.destination, packet->key.destination) ? REASON_NONE : REASON_ICMP_UNMATCHED;
 }
 
@@ -164,7 +167,10 @@ static __always_inline int quote_rewrite(hook_context *context, const struct pac
 {
 	__u32 header_delta = rewrite_port_delta(rewrite) + mode_delta;
 	__u32 transport_delta = rewrite_address_delta(rewrite) + header_delta;
-	/* An IPv4 address change does not affect the ICMP checksum, because the IP header checksum cancels it out. */
+	/*
+	 * Changing a quoted IPv4 address does not affect the ICMP checksum, because the quoted IP header's checksum
+	 * changes by the opposite amount.
+	 */
 	__u32 delta = packet->family == FAMILY_V6 ? transport_delta : header_delta;
 
 	/* The quoted packet travelled in the opposite direction to the error, so swap source and destination. */

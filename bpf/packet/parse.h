@@ -317,7 +317,9 @@ static __always_inline bool has_plain_headers(const void *frame, enum family fam
 {
 	struct packet packet = {};
 
-	/* Packets with loopback addresses are excluded, because output/guard.h must check them. */
+	/*
+	 * Return false for loopback addresses too, because such packets must go through the checks in output/guard.h.
+	 */
 	if (!(family == FAMILY_V4 ? is_plain_ipv4(frame + ETH_HLEN) : is_plain_ipv6(frame + ETH_HLEN)))
 		return false;
 	read_plain_headers(&packet, frame, family);

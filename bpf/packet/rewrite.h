@@ -139,9 +139,9 @@ static __always_inline bool rewrite_macs(hook_context *context, const struct hop
 /*
  * Applies NAT to a packet. Given a next hop, also sets the MACs and decrements the TTL.
  *
- * If you have edited the transport header, pass the checksum difference in mode_delta. On failure, drop the packet.
+ * If you have edited the transport header, pass the checksum difference in mode_delta.
  *
- * The rewrite always succeeds for a packet that the parser has accepted.
+ * Returns false if the packet must be dropped, which never happens to a packet that the parser has accepted.
  */
 static __always_inline bool rewrite_packet(hook_context *context, const struct packet *packet,
 					   const struct rewrite *rewrite, const struct hop *hop, __u32 mode_delta)

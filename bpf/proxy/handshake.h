@@ -27,7 +27,8 @@
 /*
  * The rate limit for retransmitting a flow's PROXY header.
  *
- * A client's retransmissions are at least 200 ms apart, so this limit does not delay recovery from packet loss.
+ * Weir resends a lost header when the client retransmits. A client's retransmissions are at least 200 ms apart, so this
+ * limit does not delay recovery.
  */
 #define HEADERS_PER_SECOND 10
 
@@ -87,7 +88,7 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 		reason = note_header_sent(entry);
 		if (reason)
 			return refuse(scratch, reason);
-		/* Skip the header if another CPU has just finished the handshake. */
+		/* Do not send the PROXY header if another CPU has just finished the handshake. */
 		should_send = record_write(entry, IN_HANDSHAKE);
 	}
 	if (!should_send)
@@ -161,7 +162,10 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 			return refuse(scratch, REASON_HEADER_PENDING);
 		if (!is_spliced(&entry->flow))
 			return STEP_CONFIRM;
-		/* With SNI routing, keep waiting: the target must also acknowledge the ClientHello. */
+		/*
+		 * The target has acknowledged the PROXY header. With SNI routing, wait until it also acknowledges the
+		 * ClientHello.
+		 */
 		entry->flow.answered |= ANSWERED_DELIVERED;
 		record_write(entry, IN_HANDSHAKE);
 		return STEP_TRANSLATE;
@@ -192,8 +196,9 @@ static __always_inline enum step hook_track_header(hook_context *context, struct
 	if (!is_later_fragment)
 		return track_request_before_header(context, scratch);
 	/*
-	 * A client could send a first fragment during its previous connection, and the other fragments now. The target
-	 * would reassemble them, and read the client's data as the PROXY header.
+	 * Drop non-first fragments until the target has the PROXY header. A client could have sent the first fragment
+	 * during its previous connection. The target would then reassemble the packet, and read the client's data as
+	 * the PROXY header.
 	 */
 	return scratch->entry.flow.answered & ANSWERED_DELIVERED ? STEP_TRANSLATE :
 								   refuse(scratch, REASON_HEADER_PENDING);

@@ -153,8 +153,9 @@ __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool sour
 	if (!entry)
 		return REASON_NONE;
 	/*
-	 * Several CPUs can pass this check at once, and each adds a connection. With the PROXY protocol, SNI routes or
-	 * UDP, a flow is counted some time after its check, so the target may fill up in between.
+	 * The target can still exceed its connection limit, because several CPUs can pass this check at once. Also,
+	 * with the PROXY protocol, SNI routes or UDP, a flow is counted some time after this check, so the target may
+	 * fill up in between.
 	 */
 	if (is_target_full(entry->flow.target, settings))
 		return REASON_TARGET_FULL;

@@ -110,11 +110,11 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 	if (!packet)
 		return false;
 	/*
-	 * Assume that a packet on lo is for this host, so that local clients can use a new VIP at once. Exclude
-	 * loopback addresses, because a target may listen there.
+	 * Assume that a packet on lo is for this host, so that local clients can use a new VIP before Weir has noticed
+	 * it. Exclude loopback addresses, because a target may listen there.
 	 *
-	 * The assumption is wrong if another host's address is routed to lo. In that case, remove :local-clients, list
-	 * "lo" in :interfaces, and use :xdp-mode :auto or :tc.
+	 * The assumption is wrong if another host's address is routed to lo. In that case, the operator must remove
+	 * :local-clients, list "lo" in :interfaces, and use :xdp-mode :auto or :tc.
 	 */
 	if (service_flags & SERVICE_LOCAL_CLIENTS && packet->interface == LOOPBACK_INTERFACE &&
 	    !address_is_loopback(packet->family, packet->key.destination))
@@ -125,7 +125,8 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 /*
  * Finds a packet's listener, first by VIP and then by interface. A single port takes precedence over a port range.
  *
- * A packet with a VLAN tag matches only by VIP, because it belongs to a VLAN device.
+ * A packet with a VLAN tag matches only by VIP, because it belongs to a VLAN device rather than to the interface that
+ * received it.
  */
 static __always_inline struct service *listener_find(const struct packet *packet)
 {

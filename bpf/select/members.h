@@ -22,18 +22,21 @@
 #include "select/maglev.h"
 
 #define MEMBERS_SHARE 16
-/* Maglev tables smaller than this have no target list, and are scanned instead. */
+/* Maglev tables smaller than this have no separate list of their targets. To find a target, scan the table itself. */
 #define MEMBERS_MIN_SLOTS (4 * MEMBERS_SHARE)
 #define MEMBERS_UNLISTED 0xffff /* a special target count, meaning that there was no room to store the target list */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
-/* A linear search of a group stops after this many targets. Only DNS or target files can make a group larger. */
+/*
+ * A linear search of a group stops after this many targets. A group can be larger only if its targets come from DNS or
+ * from a file.
+ */
 #define MEMBERS_SEARCHED 1024
 /*
  * The number of Maglev slots that one call of has_slot_in_part() searches. It is small, because the BPF verifier checks
  * each loop iteration separately.
  */
 #define SLOTS_PER_PART 96
-/* Enough iterations for has_slot() to scan 8,209 slots. Larger Maglev tables are never scanned. */
+/* Enough parts of SLOTS_PER_PART slots to cover a Maglev table of 8,209 slots. Larger tables are never scanned. */
 #define PARTS_SEARCHED 86
 
 /* Returns the 16-bit value at this position in the map "members", or -1 if the position is out of range. */

@@ -142,14 +142,14 @@ static __always_inline __u64 *datagram_counter(const struct packet *packet, cons
 
 /*
  * Selects a target for one datagram, or returns -1. All its fragments must get the same target. The choice must not be
- * random, because the slow path may have to repeat it.
+ * random, because the slow path may handle the datagram again and must select the same target.
  */
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice, const __u64 *turn)
 {
 	/*
-	 * If the fast path cannot reach the selected target, the slow path selects again. With a random number, that
-	 * target would get less than its share of the traffic.
+	 * If the fast path cannot reach the selected target, the slow path selects again, and must get the same result.
+	 * A random number would divert traffic from that target, so use a counter or a hash.
 	 */
 	const __u64 number = turn ? READ_ONCE(*turn) : hash_mix(choice->slot, packet->identification);
 

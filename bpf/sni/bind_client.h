@@ -134,10 +134,8 @@ enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the cookie is valid, and the segment opens a new connection */
 	/*
-	 * The segment is out of order, so its cookie cannot be checked reliably. Weir drops it.
-	 *
-	 * A first segment must match one exact sequence number, but a later segment may match any of HELLO_ROOM
-	 * numbers.
+	 * The segment is out of order, so Weir drops it. Its cookie cannot be checked reliably: any of HELLO_ROOM
+	 * sequence numbers would pass the check, compared with just one for a first segment.
 	 */
 	COOKIE_LATER_SEGMENT,
 };
@@ -167,15 +165,16 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * An offset of 0 means that the segment has a valid SYN cookie, and starts at the client's first byte. So it
-	 * opens a new connection. Exception: if an SNI-routed flow already exists, and the client has sent no new SYN
-	 * (FLOW_REOPENING is clear), the segment belongs to that flow.
+	 * cookie_offset() returns 0 if the segment has a valid SYN cookie and starts at the client's first byte. Such a
+	 * segment opens a new connection. Exception: if an SNI-routed flow already exists, and the client has sent no
+	 * new SYN (FLOW_REOPENING is clear), the segment belongs to that flow.
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * A new connection would still be within its first HELLO_ROOM bytes. Beyond that, the client is using its old
-	 * connection, so clear FLOW_REOPENING. After a FIN or RST, the segment may just be late, so keep the flag.
+	 * FLOW_REOPENING means that the client seems to be reconnecting. But a segment beyond the first HELLO_ROOM
+	 * bytes shows that the old connection is still in use, so clear the flag. Keep it if the flow has seen a FIN or
+	 * RST, because the segment may just be late.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -248,10 +247,10 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * If this packet has no IP options, use a clone of it to drive the SNI timeouts. A BPF timer would not do,
-	 * because it cannot send packets. See tick.h.
+	 * Start the clock for SNI timeouts. BPF timers cannot send packets, so a clone of this packet loops through a
+	 * veth pair instead, and each pass checks for timeouts. See tick.h.
 	 *
-	 * The clone is the template for the segments sent on a timeout, so it must have no IP options.
+	 * The clone is also the template for the segments sent on a timeout, so it must have no IP options.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);
@@ -276,7 +275,8 @@ static __always_inline void time_out_handshake(struct flow_entry *entry, const s
 	if (!record_peek(entry, DIRECTION_FORWARD, IN_HANDSHAKE))
 		return;
 	/*
-	 * Each retransmitted SYN has restarted the timeout. Without backdating, the flow would delay a target's drain.
+	 * Make the flow look timed out now. Each retransmitted SYN has restarted its timeout, so it would otherwise
+	 * linger and delay a drain of its target.
 	 */
 	entry->flow.seen = jiffies() - half_open_timeout(settings, &entry->flow) - 1;
 	record_write(entry, IN_HANDSHAKE);

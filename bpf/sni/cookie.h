@@ -56,7 +56,10 @@ static __always_inline __u32 cookie_period(__u32 hello_timeout, const struct set
 {
 	__u32 least = COOKIE_SECONDS * settings->hz;
 
-	/* If the final ACK was lost or the connection was evicted, only the cookie can validate the ClientHello. */
+	/*
+	 * The cookie must last until hello_timeout. If the final ACK was lost or the connection was evicted, Weir has
+	 * no other way to validate the ClientHello.
+	 */
 	return hello_timeout > least ? hello_timeout : least;
 }
 

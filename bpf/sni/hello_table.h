@@ -140,8 +140,8 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * An evicted connection has lost data, so its next segment must get an RST. To recognize that segment, Weir saves the
- * connection's SYN cookie in this slot.
+ * Returns the slot that stores an evicted connection's SYN cookie. Eviction discards the connection's buffered data, so
+ * its next segment must get an RST. The cookie identifies that segment.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -158,7 +158,7 @@ static __always_inline bool was_evicted(__u32 hash, const struct segment *segmen
 
 /*
  * Allocates a cleared entry for a connection, and returns its index in the bucket. May evict the oldest connection.
- * Pass the result of hello_find() as "way".
+ * "way" is the index of the connection's existing entry, or HELLO_WAYS if hello_find() found none.
  */
 __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 {
@@ -170,7 +170,10 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 		return HELLO_WAYS;
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
-	/* The connection starts again from its first byte, so forget any earlier eviction. */
+	/*
+	 * If this connection was evicted from the table earlier, clear the note of that. It is starting again from its
+	 * first byte, so no data is lost.
+	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;
 	hello_end(hello, way < HELLO_WAYS ? HELLO_ABANDONED : HELLO_EVICTED);

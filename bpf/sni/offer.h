@@ -40,16 +40,19 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 }
 
 /*
- * Remembers a target's unusually small MSS for future clients. Returns true if the MSS is such a limit.
+ * If a target's MSS is unusually small, remembers it for future clients and returns true.
  *
- * Some targets just echo the client's MSS, so only a smaller value counts.
+ * Some targets just echo the client's MSS, so the target's MSS counts only if it is below the client's.
  */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)
 {
 	__u32 offered = offered_mss(learnt, hello->arrival.family, settings);
 
-	/* Learning from an echoed MSS would let one client lower the MSS for all clients. */
+	/*
+	 * A target may just echo the client's MSS. Remembering that value would let one client lower the MSS for all
+	 * clients.
+	 */
 	if (mss >= hello->client_mss || mss >= mss_of(ETH_DATA_LEN, hello->arrival.family))
 		return false;
 	if (mss < offered)
@@ -64,13 +67,15 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 /*
  * Stops offering SACK for a day if the target declines it.
  *
- * Linux with SYN cookies declines SACK and window scaling together. So the pause is extended as long as the target
- * declines window scaling.
+ * That day starts over whenever the target declines window scaling, because Linux with SYN cookies declines both
+ * options together.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)
 {
-	/* While Weir offers no SACK, the target cannot decline SACK. Window scaling is then the only evidence. */
+	/*
+	 * While Weir offers no SACK, declined window scaling is the only sign that the target would still decline SACK.
+	 */
 	bool declines_scale = cookie_scale(hello->cookie) != NO_SCALE && syn_ack->scale == NO_SCALE;
 
 	if (cookie_sack(hello->cookie) ? syn_ack->sack : !declines_scale || offers_sack(learnt, settings))

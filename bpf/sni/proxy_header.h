@@ -25,7 +25,10 @@ static __always_inline bool may_begin_proxy_header(__u8 byte)
 	return byte == PROXY_V1_SIGNATURE[0] || byte == PROXY_V2_SIGNATURE[0];
 }
 
-/* Whether byte != signature[index]. Avoids indexing the string at run time, which would need another BPF map. */
+/*
+ * Whether byte != signature[index]. Avoids indexing the string at run time, because the string would then be stored in
+ * .rodata, which needs its own BPF map.
+ */
 static __always_inline bool breaks_signature(const char *signature, __u32 length, __u32 index, __u8 byte)
 {
 	__u64 low = 0, high = 0;

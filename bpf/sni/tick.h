@@ -10,7 +10,7 @@
 
 #include "sni/hello_table.h"
 
-#define WAKEUPS_PER_TICK 256 /* limits injected packets, because a CPU's backlog holds only 1,000 */
+#define WAKEUPS_PER_TICK 256 /* each wakeup injects a packet, and a CPU's backlog holds only 1,000 */
 /* How many times we try to run a connection's timeout handler before we abandon the connection. */
 #define WAKEUP_TRIES 5
 
@@ -22,7 +22,10 @@ static __always_inline bool is_due(__u32 time)
 /* Whether "time" is within the last "duration" jiffies. Unlike elapsed(), this also works for very old times. */
 static __always_inline bool is_recent(__u32 time, __u32 duration)
 {
-	/* The 32-bit clock wraps around, so elapsed() can mistake a very old time for a future time and return 0. */
+	/*
+	 * Do not use elapsed() here. The 32-bit clock wraps around, so elapsed() can mistake a very old time for a
+	 * future time and return 0.
+	 */
 	return jiffies() + 1 - time <= duration;
 }
 
@@ -50,7 +53,10 @@ __noinline int hello_wake(hook_context *context, __u32 set, __u32 way)
 		return 0;
 	if (hello->wakeups && !is_due(hello->woken + settings->hz))
 		return 0;
-	/* If the timeout handler still has not run, the listener or interface has probably been removed. */
+	/*
+	 * Give up if none of the injected packets reached the timeout handler. The listener or interface has probably
+	 * been removed.
+	 */
 	if (hello->wakeups++ == WAKEUP_TRIES)
 		return hello_end(hello, HELLO_ABANDONED);
 	hello->woken = jiffies();

@@ -30,7 +30,7 @@ enum pick {
 enum sources {
 	SOURCES_IGNORE = 0,
 	SOURCES_RECORD = 1, /* record the source address and port of the forwarded packet */
-	SOURCES_REPLY = 2, /* send a reply to the recorded address and port */
+	SOURCES_REPLY = 2, /* send a reply to the address and port saved by SOURCES_RECORD */
 };
 
 struct plan {

@@ -284,7 +284,10 @@ int age_flows(struct xdp_md *context)
 		return XDP_ABORTED;
 	aging.hz = walk->hz;
 	aging.family = walk->first.flow.family;
-	/* The data path refreshes each timestamp once per second. Equal ages would cause bursts of refreshes. */
+	/*
+	 * The ages must differ. The data path refreshes a flow's timestamp once per second, so flows of equal age would
+	 * all be refreshed in one burst.
+	 */
 	bpf_for_each_map_elem(&flows, age, &aging, 0);
 	return XDP_PASS;
 }

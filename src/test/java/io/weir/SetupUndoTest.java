@@ -149,8 +149,8 @@ class SetupUndoTest extends SwitchoverFixture {
 
     @Test
     void undo_with_a_custom_etc_directory_keeps_the_state_files() throws IOException {
-        // These tests run with --etc. That directory may be meant for another host, so undo must leave the local state
-        // alone.
+        // These tests pass --etc, so setup writes to a directory other than /etc. Those files may be meant for another
+        // host, so undo must leave this host's state files alone.
         switchOver();
         Path revision = write("state/revisions/1", "past");
         assertThat(setup("--undo")).isZero();

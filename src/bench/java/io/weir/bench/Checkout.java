@@ -15,7 +15,7 @@ record Checkout(Path root, String name) {
     static final Checkout WORKING_TREE =
             new Checkout(Path.of(System.getProperty("weir.root", ".")).toAbsolutePath(), "weir");
 
-    /** Opens a Weir source tree. Its name is the Git commit hash, if there is one. */
+    /** Opens a Weir source tree. The checkout is named after its Git commit hash, if there is one. */
     static Checkout at(Path directory) {
         Path root = directory.toAbsolutePath();
         if (!Files.isRegularFile(root.resolve("weir")) || !Files.isExecutable(root.resolve("weir"))) {

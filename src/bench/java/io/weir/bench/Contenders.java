@@ -46,7 +46,7 @@ final class Contenders implements AutoCloseable {
         prototype.installFlows(connections);
     }
 
-    /** Makes the prototype's flows look recently used, as under steady traffic. */
+    /** Gives the prototype's flows idle times of up to one second, as under steady traffic. */
     void agePrototype() {
         prototype.age();
     }

@@ -93,9 +93,10 @@ record ControlPart(ControlBenchmark benchmark, Optional<Baseline> baseline, Opti
     }
 
     /**
-     * Measures the other build once, and adds the result to {@code rounds}. Returns an error message, or "" on success.
+     * Measures the baseline build once, and adds the result to {@code rounds}. Returns an error message, or "" on
+     * success.
      *
-     * @throws IllegalStateException if the run fails and a performance goal depends on it
+     * @throws IllegalStateException if the run fails and a performance goal is defined relative to this build
      */
     private String measureBaseline(Checkout checkout, int size, Effort effort, List<List<Row>> rounds)
             throws Exception {

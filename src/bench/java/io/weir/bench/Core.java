@@ -10,7 +10,8 @@ import java.nio.file.Path;
 /**
  * Measures CPU time on one core: the calling thread plus ksoftirqd.
  *
- * @param usesWallClock true to use elapsed time instead, for kernels that count interrupt time separately
+ * @param usesWallClock true to use elapsed time instead, for kernels that leave interrupt handling out of a thread's
+ *     CPU time
  */
 record Core(int number, Path softirqSchedstat, boolean usesWallClock) {
 

@@ -95,8 +95,8 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * Attaches the packet generator to an idle interface, only to save time. Otherwise the kernel would register and
-     * unregister the program for every test run.
+     * Attaches the packet generator to an idle interface, only to save time. Otherwise the kernel would add the
+     * generator to its XDP dispatcher before every test run, and remove it afterwards.
      */
     BpfLink attachTo(int interfaceIndex) {
         return BpfLink.xdp(object.program("drive"), interfaceIndex, Xdp.Mode.NATIVE);
@@ -165,7 +165,8 @@ final class Driver implements AutoCloseable {
 
     /** XDP_TX counts as XDP_REDIRECT, because both forward the packet. */
     private static boolean isExpectedAction(int action, int expected) {
-        // The benchmark injects some replies on their outgoing interface, so the program returns XDP_TX for them.
+        // The benchmark injects some replies on the same interface by which they will leave, so the program returns
+        // XDP_TX for them.
         return action == expected || (expected == XDP_REDIRECT && action == XDP_TX);
     }
 

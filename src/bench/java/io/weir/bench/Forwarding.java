@@ -127,8 +127,8 @@ final class Forwarding implements Part {
         }
 
         /**
-         * Compares Weir with nftables masquerading. The rules use four target ports to avoid running out of source
-         * ports.
+         * Compares Weir with nftables masquerading. The rules spread the flows over four target ports, because one
+         * target port allows only about 64,000 masqueraded flows.
          */
         void compareMasquerade() throws Exception {
             router.shell(Router.BALANCER, """

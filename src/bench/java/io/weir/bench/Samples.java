@@ -29,7 +29,8 @@ record Samples(double... values) {
      * at least six samples. With fewer, it returns all samples.
      */
     Samples confidenceIntervalOfMedian() {
-        // Trim samples from both ends while the confidence stays at 95% or more (sign test).
+        // Trim samples from both ends while the remaining range contains the true median with at least 95% confidence
+        // (sign test).
         double probability = Math.pow(0.5, values.length);
         double cumulative = probability;
         int trimmed = 0;

@@ -162,7 +162,7 @@ final class Sni implements Part {
 
     /**
      * Measures TCP throughput twice: first without NIC offloads, then with them. The second run skips XDP, which would
-     * see invalid checksums.
+     * see packets before their offloaded checksums are filled in.
      */
     private static void measureThroughput(
             Site site, TlsEndpoints endpoints, List<Contender> contenders, Effort effort, Consumer<Row> rows) {

@@ -139,7 +139,10 @@ final class MessageAllowlist {
         return type == Message.class || type == PING_DATA && fieldIndex >= 2;
     }
 
-    /** Whether the decoder may treat each int in this class's data as a collection size. */
+    /**
+     * Whether every int in this class's serialized form is a collection size. If so, the decoder checks each against
+     * the number of bytes left.
+     */
     static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;
     }

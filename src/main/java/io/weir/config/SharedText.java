@@ -80,7 +80,7 @@ public final class SharedText {
     /**
      * Parses the cluster-wide configuration and adds this node's local settings.
      *
-     * @param baseDir the only directory that the untrusted text may refer to
+     * @param baseDir the only directory whose files the text may refer to, because the text can come from the network
      * @param known the access list files that are already loaded
      * @throws ConfigException if the text is invalid
      */

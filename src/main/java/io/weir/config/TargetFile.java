@@ -79,9 +79,9 @@ public final class TargetFile {
     }
 
     /**
-     * Returns the targets in file order. An empty list must be written as {@code []}.
+     * Returns the targets in file order. A file with no targets must contain {@code []}.
      *
-     * @param knownPorts the ports from the previous read, used to detect a truncated file
+     * @param knownPorts the ports from the previous read, used to detect a truncated last line, such as 8080 cut to 80
      */
     public static List<Target> read(Path file, Set<Integer> knownPorts) throws InvalidFileException {
         TargetFile reader = new TargetFile(file);
@@ -139,7 +139,8 @@ public final class TargetFile {
             throw new InvalidFileException(
                     file + " is empty: write one host:port on each line, or [] if there is no target");
         }
-        // Many programs write no final newline, so a missing newline alone does not prove truncation.
+        // Many programs write no final newline. So reject a file without one only if its last port also looks
+        // truncated.
         if (endsWithPort && mayBeTruncated(knownPorts)) {
             throw invalid(lineNo, "has no newline, so its port may be cut short: add a newline at the end of the file");
         }

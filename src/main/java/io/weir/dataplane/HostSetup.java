@@ -86,7 +86,10 @@ final class HostSetup {
         return isNat && !hadNatListener;
     }
 
-    /** Returns true for the first IPv6 or loopback target. The caller must then run {@link #prepareAll}. */
+    /**
+     * Returns true for the first IPv6 target and for the first IPv4 loopback target. The caller must then run {@link
+     * #prepareAll}.
+     */
     boolean register(Endpoint target) {
         boolean ipv6 = target.address().family() == IpAddress.Family.V6;
         boolean loopback = !ipv6 && target.address().isLoopback();

@@ -233,8 +233,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     /**
-     * Prevents forwarding loops when DSR backends also run Weir. Packets from these MAC addresses count as already
-     * balanced. Calls must not overlap.
+     * Stores the MAC addresses of the DSR backends. Packets from them are not balanced again, which prevents forwarding
+     * loops when the backends also run Weir. Calls must not overlap.
      */
     public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
         KernelErrors.run(() -> HostTables.writeServerMacs(objects, macs));

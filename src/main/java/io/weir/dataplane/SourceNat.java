@@ -73,8 +73,8 @@ final class SourceNat {
     }
 
     /**
-     * Records whether a listener translates between IPv4 and IPv6. After a restart, call this for every listener before
-     * {@link #startRouting}.
+     * Records whether a listener translates between IPv4 and IPv6. The routes to local targets depend on this. So after
+     * a restart, call this method for every listener before {@link #startRouting}.
      */
     synchronized void updateCrossFamily(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {

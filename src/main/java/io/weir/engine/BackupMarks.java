@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Attaches backup flags from DNS SRV records to a list of targets. A new field in {@link TargetStatus} would break the
- * public API.
+ * Attaches backup flags from DNS SRV records to a list of targets. The list carries the flags because a new field in
+ * {@link TargetStatus} would break the public API.
  */
 public final class BackupMarks {
 
@@ -21,7 +21,10 @@ public final class BackupMarks {
         return AnnotatedList.of(group, backups, Set.of());
     }
 
-    /** Whether the target is a backup. Pass the list that {@link #attach} returned, not a copy. */
+    /**
+     * Whether the target is a backup. Pass the list that {@link #attach} returned, because a copy loses the backup
+     * marks.
+     */
     public static boolean isBackup(Group group, List<TargetStatus> targets, TargetStatus target) {
         Set<Endpoint> marked = AnnotatedList.note(targets, Set.of());
         return group.options(target.target()).backup()

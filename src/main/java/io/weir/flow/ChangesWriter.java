@@ -36,7 +36,7 @@ final class ChangesWriter {
     static final int TUNNEL = 16;
     static final int CLOSE_FLAGS = 32;
 
-    /** The frame size limit, safe for all Weir versions. */
+    /** The frame size limit. Peers of every Weir version accept frames of this size. */
     static final int MAX_BYTES = PeerLink.MAX_FRAME;
 
     private final Map<Listener, Integer> listeners = new HashMap<>();

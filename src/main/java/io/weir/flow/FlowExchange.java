@@ -53,7 +53,7 @@ final class FlowExchange {
     private long otherVersion;
 
     /**
-     * @param random must produce different values after each restart
+     * @param random chooses the first stream id, so it must produce different values after each restart
      * @param digestNanos how often to send peers a checksum of our flows
      */
     FlowExchange(NodeId self, OwnFlows own, Replicas replicas, RandomGenerator random, long digestNanos, long now) {
@@ -155,7 +155,8 @@ final class FlowExchange {
      * <p>The peer may have to translate the replies, so it must be fully synchronized first.
      */
     private void probeAfterReconnect() {
-        // A peer that lacks the flow would forward the probe's reply without NAT, and the client would send an RST.
+        // Send keepalive probes only once the peer has all our flows. Otherwise it could forward a target's reply
+        // without NAT, and the client would answer with an RST.
         if (reconnecting.removeIf(peer ->
                 owners.outgoing(peer).filter(OutgoingStream::isSyncAcknowledged).isPresent())) {
             own.probeIdle();

@@ -9,8 +9,8 @@ import java.util.Arrays;
  * Computes a flow's fingerprint, a 64-bit hash that two nodes use to compare their flows. The hash is keyed with a
  * shared secret, so that clients cannot choose addresses and ports that collide.
  *
- * <p>The top 45 bits identify the flow: they hash its protocol, client and VIP. The next 18 bits hash the target and
- * the forwarding details. The last bit is zero, and free for callers to use.
+ * <p>The top 45 bits identify the flow: they hash its protocol, client and VIP. The other 19 bits hash the target and
+ * the forwarding details, except that the last bit is zero, and free for callers to use.
  *
  * <p>If the identifying bits of two flows collide, the flows are replicated as one. With a million flows, the chance of
  * any collision is about 1 in 64.

@@ -52,8 +52,8 @@ record FlowOwners(
     }
 
     /**
-     * When a new flow replaces another, peers that do not support the new flow would keep the old one. Tells them to
-     * delete it.
+     * When a new flow replaces another, some peers may be too old to support the new flow's {@link FlowKind}. Tells
+     * those peers to delete the replaced flow, which they would otherwise keep.
      */
     private void closeReplaced(FlowRecord flow, long eventAt, long now) {
         if (flow.kind() != FlowKind.PLAIN && index.contains(flow)) {

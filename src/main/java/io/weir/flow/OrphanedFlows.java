@@ -24,8 +24,8 @@ final class OrphanedFlows {
     private final Map<NodeId, AbsentPeer> absentPeers = new TreeMap<>();
 
     /**
-     * Tracks the takeover of an absent peer's flows. They are first divided among the live nodes. Flows that do not fit
-     * are retried later.
+     * Tracks the takeover of an absent peer's flows. They are first divided among the live nodes. If a flow does not
+     * fit into the flow table, its takeover is retried later.
      */
     private record AbsentPeer(boolean isDivided, int triesLeft, long dueAt) {}
 
@@ -37,7 +37,8 @@ final class OrphanedFlows {
 
     /** Schedules the takeover of an absent peer's flows. The delay gives the peer time to return. */
     void onAbsent(NodeId owner, long now) {
-        // A peer whose process has stopped may still be forwarding packets in BPF.
+        // Do not take over the peer's flows yet. Even if its process has stopped, its BPF programs may still be
+        // forwarding them.
         absentPeers.put(owner, new AbsentPeer(false, MAX_TRIES, now + ABSENCE_NANOS));
     }
 

@@ -110,7 +110,10 @@ final class OwnFlowIndex {
             return omittedSets().mapToInt(FlowFingerprintSet::size).sum();
         }
 
-        /** The number of flows opened since startup, counting only the kinds that the peer supports. */
+        /**
+         * The number of flows opened since startup. Counts only those whose {@link FlowKind} the peer's Weir version
+         * supports.
+         */
         long opens() {
             return Arrays.stream(index.opened, 0, holds.ordinal() + 1).sum();
         }

@@ -22,14 +22,14 @@ public interface Replicas {
     void remove(NodeId owner, List<FlowRecord> flows);
 
     /**
-     * Transfers the replicas of these flows from one peer to another. Skips any replica with a different owner, target
-     * or TCP sequence offset.
+     * Transfers the replicas of these flows from one peer to another. Skips a replica if {@code from} does not own it,
+     * or if its target or TCP sequence offset differs from the given flow's.
      */
     void handOver(NodeId from, NodeId to, List<FlowRecord> flows);
 
     /**
-     * Removes a peer's matching flows, and returns how many. The filter may call {@link #handOver} only on flows
-     * already visited.
+     * Removes a peer's matching flows, and returns how many. The filter runs during a scan of the table. If it calls
+     * {@link #handOver}, it must pass only flows that it has already tested.
      */
     long removeIf(NodeId owner, Predicate<FlowRecord> filter);
 
@@ -60,8 +60,10 @@ public interface Replicas {
     long capacity();
 
     /**
+     * The result of storing replicas of a peer's flows.
+     *
      * @param stored how many flows were stored
-     * @param kept the flows that this node continues to own
+     * @param kept the flows that the peer claims, but that this node continues to own
      * @param refused the flows that did not fit
      * @param unknown the stored flows with an unknown target or proxy
      */

@@ -32,8 +32,8 @@ final class ReplicatedFlows {
     private static final int FREE_DIVISOR = 16;
 
     /**
-     * For each peer, we track up to twice as many flows as the replica table can hold. The rest are requested again
-     * later.
+     * The most flows tracked per peer, as a multiple of the replica table's capacity. Flows beyond this limit are
+     * requested from the peer again later.
      */
     private static final int CAPACITY_FACTOR = 2;
 
@@ -156,7 +156,7 @@ final class ReplicatedFlows {
         return differing.isEmpty();
     }
 
-    /** Requests a fresh copy of a flow, because ours may have been overwritten. */
+    /** Asks this peer to resend a flow, because another peer's version may have overwritten our replica. */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
         if (flows.contains(fingerprint)) {
@@ -195,7 +195,8 @@ final class ReplicatedFlows {
      * @param allSynced whether all peers have sent their flows; if not, the cleanup is briefly postponed
      */
     void dropStale(boolean allSynced, long now) {
-        // A flow may have moved to another peer, so wait for all peers to report their flows.
+        // A flow that looks stale may have moved to another peer. Before dropping it, wait up to DROP_NANOS for all
+        // peers to report their flows.
         if (!hasUnreported || !allSynced && now - unreportedSince < DROP_NANOS) {
             return;
         }
@@ -207,7 +208,8 @@ final class ReplicatedFlows {
         Map<NodeId, List<FlowRecord>> handovers = new TreeMap<>();
         Predicate<FlowRecord> ownerless = flow -> !flows.contains(flows.of(flow)) && !reassign(flow, handovers);
         if (takeOver) {
-            // No node knows whether other nodes have a replica, so every node with a replica takes the flow over.
+            // The peer has lost these flows. Every node that has a replica takes the flow over, because it cannot know
+            // whether any other node has one.
             replicas.claim(owner, ownerless);
         } else {
             replicas.removeIf(owner, ownerless);
@@ -255,7 +257,10 @@ final class ReplicatedFlows {
         }
     }
 
-    /** Applies the FIN and RST flags from the flow's previous event, which {@link #apply} skips. */
+    /**
+     * Applies the FIN and RST flags from a flow's second-to-last change in a batch. They would otherwise be lost,
+     * because {@link #apply} uses only each flow's last change.
+     */
     private void applySkippedCloseFlags(
             List<Change> changes, long[] fingerprints, int index, long delayMillis, long now) {
         for (int i = index - 1; i >= 0; i--) {
@@ -296,11 +301,14 @@ final class ReplicatedFlows {
         handOver(handovers);
     }
 
-    /** Hands the replica over to another peer that has the same flow. Returns false if there is none. */
+    /**
+     * Assigns the replica to a new owner: another peer that has reported the same flow. Returns false if there is no
+     * such peer.
+     */
     private boolean reassign(FlowRecord flow, Map<NodeId, List<FlowRecord>> handovers) {
         NodeId other = owners.otherOwner(owner, flow).orElse(null);
         if (other == null) {
-            owners.requestFromOthers(owner, flow); // a peer may have another version of this flow
+            owners.requestFromOthers(owner, flow); // this replica may have overwritten another peer's replica
             return false;
         }
         List<FlowRecord> batch = handovers.computeIfAbsent(other, _ -> new ArrayList<>());
@@ -327,9 +335,10 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.addRefused(flows.of(flow), now));
         flows.flag(flows.of(result.unknown()));
-        // Both nodes claim the kept flows. Queue these conflicts to be resolved later.
+        // This node still owns the flows in result.kept(), but the peer claims them too. Queue these conflicts to be
+        // resolved later.
         result.kept().stream()
-                // The node that loses a conflict keeps a replica, so skip flows that the peer cannot store.
+                // If the peer gives up its claim, it must keep a replica. So skip flows that it cannot store.
                 .filter(flow -> owners.supports(owner, flow))
                 .forEach(flow -> requests.addConflict(flows.of(flow), owners.ownBucket(flow), now));
         if (!conflicts.isEmpty()) {

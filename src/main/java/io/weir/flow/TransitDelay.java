@@ -6,7 +6,10 @@ package io.weir.flow;
  */
 final class TransitDelay {
 
-    /** Network delays below this value are ignored. The data path tolerates errors of up to 500 ms. */
+    /**
+     * Delays below this value are not added to a replicated flow's age. The data path tolerates an error of up to 500
+     * ms in that age.
+     */
     static final long NEGLIGIBLE_MILLIS = 50;
 
     private static final long DRIFT_INTERVAL_MILLIS = 10_000;

@@ -10,14 +10,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * After a failover, moves idle TCP flows to the new master. Normally, a node takes over a flow when one of its
- * packets arrives. Idle flows have no packets, so the new master's limits and admin commands would miss them.
+ * After a failover, moves idle TCP flows to the new master. Normally, a node takes over a flow when one of its packets
+ * arrives. Idle flows have no packets, so the new master's limits and admin commands would miss them.
  *
- * <p>When a node gains a VIP, it therefore claims that VIP's flows. Some failovers move only a gateway address, so
- * the old master also sends TCP probes. Their replies reach the new master, which then takes over the flows.
+ * <p>When a node gains a VIP, it therefore claims that VIP's flows. This does not work if only a gateway address moves,
+ * so the old master also sends TCP keepalives to clients and targets. Their replies reach the new master, which then
+ * takes over the flows.
  *
- * <p>A cloud takes seconds to reroute a VIP. Until then, probe replies reach the old master, which takes the flows
- * back. So the new master claims and probes the flows after the rerouting; see {@link #routed}.
+ * <p>A cloud takes seconds to reroute a VIP. Until then, those replies reach the old master, which takes the flows
+ * back. So after the rerouting, the new master claims the flows and sends its own keepalives; see {@link #routed}.
  */
 final class VipMoves {
 
@@ -53,7 +54,8 @@ final class VipMoves {
 
     void routed(Set<IpAddress> moved, long now) {
         gained.addAll(moved);
-        // Two nodes may now own the same flow. Send a probe: the node that gets the reply keeps the flow.
+        // Two nodes may now own the same flow. Send TCP keepalives to its client and target: the node that gets the
+        // replies keeps the flow.
         needsProbes = true;
         changedAt = now;
     }

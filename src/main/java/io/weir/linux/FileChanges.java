@@ -150,7 +150,7 @@ public final class FileChanges implements AutoCloseable {
             entries.add(new DirectoryEntry(directory, name));
         }
         if ((mask & RENAMED) != 0) {
-            writing = false; // the half-written file may have been replaced
+            writing = false; // stop waiting for the writer: the rename may have replaced its file
         }
         if ((mask & WATCH_REMOVED) != 0) {
             directories.remove(watch);

@@ -81,8 +81,8 @@ public final class NativeFunction {
     }
 
     /**
-     * Returns a fast handle for a libbpf map function. Its signature is always {@code int (int, pointer, pointer,
-     * long)}. The C function ignores any extra arguments.
+     * Returns a fast handle for a libbpf map function. The handle's signature is always {@code int (int, pointer,
+     * pointer, long)}. A C function with fewer parameters ignores the extra arguments.
      */
     public static MethodHandle fastHandle(String name) {
         return LINKER.downcallHandle(

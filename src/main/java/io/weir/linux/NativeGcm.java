@@ -14,7 +14,7 @@ import java.util.Optional;
 /**
  * AES-256-GCM from OpenSSL, with a 12-byte nonce and a 16-byte tag. Thread-safe.
  *
- * <p>Weir disables the C2 compiler, which makes Java's own AES too slow.
+ * <p>Java's own AES is too slow, because Weir runs without the C2 compiler.
  */
 @SuppressWarnings("restricted") // this package exists for native access
 public final class NativeGcm {

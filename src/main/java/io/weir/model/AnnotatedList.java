@@ -46,7 +46,8 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     /**
      * Returns a copy of the list with {@code note} attached.
      *
-     * @param defaultValue the note's default, which also serves as its lookup key
+     * @param defaultValue the note's default. A list can have several kinds of notes, and each kind is identified by
+     *     its default
      */
     public static <T, N> List<T> of(List<T> elements, N note, N defaultValue) {
         if (!(elements instanceof AnnotatedList) && Objects.equals(note, defaultValue)) {

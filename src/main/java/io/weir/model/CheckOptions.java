@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * What a {@link HealthCheck} sends and expects. Do not add maps or sets: {@code toString} must be the same on every
- * node.
+ * What a {@link HealthCheck} sends and expects. Do not add maps or sets: their order can vary, and {@code toString}
+ * must be the same on every node.
  *
  * @param steps the data to send and the replies to expect
  * @param method the HTTP method; empty for GET

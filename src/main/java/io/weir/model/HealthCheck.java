@@ -88,8 +88,8 @@ public record HealthCheck(
     }
 
     /**
-     * Returns a copy that expects these HTTP status codes. A list taken from another check may bring that check's
-     * {@link #options()} with it.
+     * Returns a copy that expects these HTTP status codes. A check stores its {@link #options()} inside its list of
+     * codes, so passing another check's list may copy that check's options too.
      */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));
@@ -110,7 +110,8 @@ public record HealthCheck(
     /** Returns a string that identifies this check across nodes and Weir versions. */
     public String identity() {
         return withCodes(expectedCodes.stream().sorted().toList()).values().stream()
-                        // Older Weir versions have no check options. Omit default options, so that the strings match.
+                        // Older Weir versions have no check options. Omit default options, so that old and new versions
+                        // return the same string.
                         .filter(value -> !value.equals(CheckOptions.NONE))
                         .map(Object::toString)
                         .collect(Collectors.joining("\n"))

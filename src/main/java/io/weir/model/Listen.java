@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  *
  * @param interfaces the interfaces to listen on; detected if empty
  * @param ports the ports, which must not overlap
- * @param address the first VIP; empty for a wildcard listener
+ * @param address the first VIP, or empty for a wildcard listener. {@link #addresses} returns all VIPs
  */
 public record Listen(
         List<String> interfaces, List<PortRange> ports, Optional<IpAddress> address, Set<Protocol> protocols) {

@@ -103,8 +103,8 @@ public final class ProxyOption<T> {
     public static final ProxyOption<OnUnhealthy> ON_UNHEALTHY = new ProxyOption<>("onUnhealthy", OnUnhealthy.KEEP);
 
     /**
-     * Remembers each client's target in a table. Overrides {@link Proxy#sessionPersistence}, and also applies to source
-     * routes.
+     * Remembers each client's target in a table. Overrides the hash-based {@link Proxy#sessionPersistence}. Unlike that
+     * option, it also applies to clients that match a source route.
      */
     public static final ProxyOption<Optional<StoredPersistence>> STORED_PERSISTENCE =
             new ProxyOption<>("storedPersistence", Optional.empty());

@@ -157,7 +157,10 @@ public final class Daemon implements Configurations, AutoCloseable {
         requests.request("the file has changed");
     }
 
-    /** Reloads if the configuration file changed during startup. Ignores changes to access list files (".checksum"). */
+    /**
+     * Reloads if the configuration file changed during startup. Does not reload if only the checksums of access list
+     * files changed.
+     */
     private void reloadIfChanged(ConfigSource config) {
         try {
             if (reload.preview(config.read()).stream()

@@ -43,7 +43,10 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /** The timeout for each step of entering standby. It must give keepalived time to run its check script 3 times. */
+    /**
+     * The timeout for each step of entering standby. It must cover 3 runs of keepalived's check script, because
+     * keepalived releases the VIPs only after 3 failures.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);

@@ -37,7 +37,10 @@ public sealed interface Circuit {
 
     Circuit CLOSED = new Closed(ErrorWindow.EMPTY);
 
-    /** A target may accept a connection and then reset it. So wait this long before trusting a successful trial. */
+    /**
+     * How long to wait before trusting a successful trial connection. The target may accept the connection and then
+     * reset it.
+     */
     long SETTLE_MS = 2000;
 
     /** A half-open circuit waits at least this long for its trial connections: twice the default SYN timeout. */

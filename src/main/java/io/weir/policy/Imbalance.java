@@ -31,7 +31,8 @@ public record Imbalance(List<Load> loads, int reconnecting) {
     public int[] shares() {
         int[] shares = new int[loads.size()];
         int remaining = reconnecting + loads.stream().mapToInt(Load::open).sum();
-        // When connections do not divide evenly, prefer to leave the extra ones on the busiest targets.
+        // When connections do not divide evenly, prefer to leave the extra ones on the busiest targets, so that fewer
+        // have to move.
         List<Integer> unlimited =
                 new ArrayList<>(IntStream.range(0, shares.length).boxed().toList());
         unlimited.sort(Comparator.comparing(i -> -loads.get(i).open()));
@@ -89,8 +90,8 @@ public record Imbalance(List<Load> loads, int reconnecting) {
     }
 
     /**
-     * Returns each target's slot count during a rebalance. The minimum is 1, because a target without slots would lose
-     * its UDP flows and pending handshakes. Such a target could not serve as a fallback either.
+     * Returns each target's slot count during a rebalance. The minimum is 1: a target without slots would lose its UDP
+     * flows and pending handshakes, and could not serve as a fallback.
      *
      * @param steering the temporary weights; at least one must be positive
      */

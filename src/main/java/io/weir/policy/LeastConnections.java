@@ -15,7 +15,10 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
 
     private static final double STEP = 0.25;
 
-    /** With this exponent, an imbalance shrinks to its cube root: a load ratio of 8:1 becomes 2:1. */
+    /**
+     * How strongly the weights react to uneven load. A load ratio r settles at r^(1 / (1 + EXPONENT)), so 8:1 becomes
+     * 2:1.
+     */
     private static final double EXPONENT = 2;
 
     /** Limits each target's weight factor to between 1/4 and 4 times the mean, so that none is flooded or starved. */
@@ -31,8 +34,8 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     }
 
     /**
-     * Adjusts the weights one step in favour of the less loaded targets. An EXPONENT above 2 would make the loads
-     * oscillate.
+     * Adjusts the weights one step in favour of the less loaded targets. EXPONENT sets the strength of the adjustment;
+     * a value above 2 would make the loads oscillate.
      *
      * @param weighted whether to divide each connection count by the target's weight
      */

@@ -59,7 +59,10 @@ public final class RoundRobinTable {
         return IntStream.range(0, size).map(slot -> cycle[slot % cycle.length]).toArray();
     }
 
-    /** Gives each target an offset between 0 and 1, to stagger targets of equal weight. */
+    /**
+     * Returns how much to delay each target's turns, as a fraction of the gap between two of its turns. This staggers
+     * targets of equal weight.
+     */
     private static double[] phases(int[] weights) {
         double[] phases = new double[weights.length];
         Map<Integer, List<Integer>> byWeight =

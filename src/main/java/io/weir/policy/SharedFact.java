@@ -71,7 +71,10 @@ public sealed interface SharedFact {
      */
     record Circuit(long epoch, boolean open, boolean held, String reason, HybridTime at) implements SharedFact {
 
-        /** Within one epoch, "open" wins, so a node with stale state cannot close a circuit that has reopened. */
+        /**
+         * Ranks conflicting reports about a circuit. If their epochs are equal, "open" outranks "closed", so a node
+         * with stale state cannot close a circuit that has reopened.
+         */
         private static final Comparator<Circuit> ORDER = Comparator.comparingLong(Circuit::epoch)
                 .thenComparing(Circuit::open)
                 .thenComparing(Circuit::held)

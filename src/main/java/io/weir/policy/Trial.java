@@ -43,11 +43,11 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
     }
 
     /**
-     * Returns the current weight multiplier. It keeps doubling until enough trial connections have started, and then
-     * drops to 0.
+     * Returns the target's weight multiplier while its circuit breaker is half-open. The multiplier doubles until
+     * enough trial connections have started. It is then 0 while the breaker waits for their results.
      */
     double share(long stepMs, long now) {
-        // Doubling lets the target get its trial connections even if traffic is low.
+        // Keep doubling the target's weight, so that it gets its trial connections even if traffic is low.
         long doublings = Math.min(30, Math.max(0, now - since) / stepMs);
         return filledAt.isPresent() ? 0 : Math.min(1, firstShare * (1L << doublings));
     }

@@ -126,8 +126,8 @@ public final class Weights {
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);
-            // If no target is fully available, fall back to the configured weights. Otherwise targets with a half-open
-            // circuit breaker would get all the traffic.
+            // If no target is fully available, fall back to the configured weights. Without this fallback, targets with
+            // a half-open circuit breaker would get all the traffic.
             exact[i] = anyAvailable ? share(candidate) : lastResortShare(candidate, rejects);
             if (!candidate.isSpare()) {
                 configured.accept(candidate.weightPerAddress());

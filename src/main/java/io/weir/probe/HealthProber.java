@@ -97,7 +97,10 @@ public final class HealthProber implements AutoCloseable {
         /** Whether a link or route changed during the running check. If so, a failing result is discarded. */
         private boolean hasRouteChanged;
 
-        /** Set when a check fails through the target's own fault. Cleared when the target is healthy again. */
+        /**
+         * Set when a check fails, unless the cause is a missing route or link on this host. Cleared when the target is
+         * healthy again.
+         */
         private boolean hasTargetFault;
 
         WatchedTarget(Probe probe, Status initial) {
@@ -110,7 +113,8 @@ public final class HealthProber implements AutoCloseable {
 
         /** Whether this check may have failed only because our own link was still down. If so, it should be retried. */
         boolean mayHaveBegunWithoutLink(CheckResult result) {
-            // The link-up event can arrive too late, so judge the link by the previous check's error.
+            // The link-up event may arrive after this result. So use the previous check's error to tell whether the
+            // link was down.
             return track.status() == Status.UNHEALTHY
                     && last.orElse(null) instanceof CheckResult.Failed previous
                     && previous.error().isLocalFault()

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /**
  * Kills the processes that a health check command leaves behind. Daemons are spared if the command exited by itself.
  *
- * <p>Killing the process group is not enough, because programs such as timeout(1) start a new one.
+ * <p>The command's whole session is killed, because programs such as timeout(1) leave its process group.
  */
 public final class ProcessReaper implements AutoCloseable {
 

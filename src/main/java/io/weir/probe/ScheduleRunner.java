@@ -22,7 +22,8 @@ final class ScheduleRunner<K> implements AutoCloseable {
 
     /**
      * @param clock the time in nanoseconds
-     * @param startTask starts a task unless it is already running. It runs under the owner's lock, so it must not block
+     * @param startTask starts a task unless that task is already running. This callback runs under the lock of {@code
+     *     owner}, so it must not block
      */
     ScheduleRunner(Object owner, Schedule<K> schedule, LongSupplier clock, Consumer<K> startTask) {
         this.owner = owner;

@@ -23,7 +23,10 @@ public final class FlowStream implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(FlowStream.class);
 
-    /** The pause between event batches. Waking the reader costs 20 times as much as writing one event. */
+    /**
+     * The reader pauses this long to let events accumulate, because waking it costs 20 times as much as writing one
+     * event.
+     */
     private static final long PAUSE_NANOS = 5_000_000L;
 
     /** The pause between event batches if flows are replicated. It is short, so that peers get updates quickly. */
@@ -163,7 +166,8 @@ public final class FlowStream implements AutoCloseable {
      *
      * @param source the client as the target sees it
      * @param target empty if unknown, or with direct server return
-     * @param isDeleted true if this node has deleted the connection, so client and target must be reset
+     * @param isDeleted true if this node has deleted the connection. The answer to a keepalive then provides the
+     *     sequence numbers for resetting both ends
      */
     public record ProbeRequest(
             Flow.Peer client, Flow.Peer vip, Flow.Peer source, Optional<Endpoint> target, boolean isDeleted) {}

@@ -47,8 +47,8 @@ public record RawEvent(
     public record FlagsChanged(Duration age, Duration idle, int flags) implements Change {}
 
     /**
-     * Asks user space to send TCP keepalives to both ends of a connection. {@code isDeleted} means that Weir is
-     * resetting the connection.
+     * Asks user space to send TCP keepalives to both ends of a connection. If {@code isDeleted} is true, Weir is
+     * resetting the connection, and needs the sequence numbers in the answers to build valid RSTs.
      */
     public record ProbeDue(boolean isDeleted) implements Change {}
 }

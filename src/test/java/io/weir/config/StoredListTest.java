@@ -66,7 +66,7 @@ class StoredListTest {
     void a_shared_configuration_cannot_read_forbidden_files_through_path_traversal(
             String traversal, @TempDir Path otherDirectory) throws IOException {
         Files.writeString(otherDirectory.resolve("list"), "203.0.113.7\n");
-        // Embed the list in the configuration too, to check that an embedded copy does not make the path acceptable.
+        // The access list's path must be refused even though the configuration embeds a copy of the list (FORMAT_1).
         String text = (TEXT + FORMAT_1).replaceAll("/nowhere/our.staff.txt", otherDirectory + traversal + "list");
 
         assertThatThrownBy(() -> SharedText.read(text, "revision 2", Settings.DEFAULT, Optional.empty(), Map.of()))

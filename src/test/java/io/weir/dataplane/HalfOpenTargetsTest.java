@@ -122,8 +122,8 @@ class HalfOpenTargetsTest {
     }
 
     private void assertSlowScansAreThrottled() {
-        // These are the fake clock's readings. A scan runs from 0 to 2 s. At 21 s it is too early to scan again, but at
-        // 22 s it is allowed.
+        // These are the fake clock's readings. A scan runs from 0 to 2 s, and the pause after it must be ten times as
+        // long. So the next scan is allowed at 22 s, but not at 21 s.
         Iterator<Long> seconds = List.of(0L, 0L, 2L, 2L, 21L, 22L, 24L).iterator();
         HalfOpenTargets slow = halfOpenTargets(() -> 0, () -> seconds.next() * 1_000_000_000L);
         assertThat(LongStream.generate(() -> slow.count(4, 7)).limit(4)).containsExactly(0L, 0L, 1L, 0L);

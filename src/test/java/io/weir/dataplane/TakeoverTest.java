@@ -112,7 +112,10 @@ class TakeoverTest extends TakeoverFixture {
         }
     }
 
-    /** The ABI case must run first, because it discards the events left by the previous test. */
+    /**
+     * The previous test leaves unread flow events, which this test must not count. Migrating to another ABI discards
+     * them, so the case {@code Change.ABI} must run first.
+     */
     @ParameterizedTest(name = "another {0}")
     @EnumSource(Change.class)
     @Order(2)

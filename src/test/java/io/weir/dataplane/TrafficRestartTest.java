@@ -37,7 +37,8 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Connection connection = lab.new Connection(server, TrafficLab.VIP)) {
             try (first) {
-                // Add and remove a wildcard listener. This forces the next start to rebuild the VIP filter.
+                // Add and remove a wildcard listener. This leaves the VIP filter matching every address, so the next
+                // start rebuilds the filter.
                 first.apply(new Write.PutService(wildcardKey, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(wildcardKey));
                 first.apply(new Write.RemoveService(

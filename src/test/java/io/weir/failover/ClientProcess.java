@@ -125,8 +125,8 @@ public final class ClientProcess {
     }
 
     /**
-     * Opens the connections that are due. Short-lived ones wait one extra tick, so that Java can first free the
-     * descriptors of closed sockets.
+     * Opens the connections that are due. Short-lived ones wait one extra tick to avoid running out of file
+     * descriptors: Java frees a closed socket's descriptor only at the next {@code select()}.
      */
     private void openDue(long lastTick, long now) {
         for (int i = 0; i < HANDSHAKE_BATCH && !vacantSlots.isEmpty(); i++) {

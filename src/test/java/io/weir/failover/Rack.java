@@ -189,8 +189,8 @@ public final class Rack implements AutoCloseable {
         createHost(ROUTER, 1);
         connectToSwitch(ROUTER, "eth0", "front", "router-0", 0);
         connectToSwitch(ROUTER, "eth1", "back", "router-1", 0);
-        // Make ECMP hash the 5-tuple (policy 3). On a veth, the usual policy 1 can move a connection to another node
-        // after a TCP timeout.
+        // Make ECMP hash the 5-tuple (policy 3), so that a connection stays on one node. On a veth, the usual policy 1
+        // reuses the sending socket's hash, which changes at each TCP timeout.
         in(
                 ROUTER,
                 "sysctl -qw net.ipv4.fib_multipath_hash_policy=3 net.ipv4.fib_multipath_hash_fields=0x37"

@@ -212,7 +212,10 @@ public final class WeirBalancer implements Balancer {
         }
     }
 
-    /** Removes the BPF pins and the files in /run, as a power loss would. Otherwise Weir would refuse to restart. */
+    /**
+     * Removes the BPF pins and the files in /run, as a power loss would. Otherwise Weir would find its old programs
+     * still attached, and refuse to restart.
+     */
     @Override
     public void eraseKernelState() {
         // A deleted network namespace can live on for minutes, and pinned programs would stay attached there.

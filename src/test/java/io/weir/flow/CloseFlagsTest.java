@@ -84,7 +84,7 @@ class CloseFlagsTest {
         assertThat(peer.tables.replicas).isEmpty();
     }
 
-    /** The probes detect connections that closed while the peer's daemon was down. */
+    /** The node sends keepalive probes to detect connections that closed while the peer's daemon was down. */
     @Test
     void a_node_checks_for_dead_connections_after_a_peer_restarts() {
         nodes.openAndReplicate(owner, 1);

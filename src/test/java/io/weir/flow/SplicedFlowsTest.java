@@ -62,7 +62,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void older_peers_stay_in_sync_when_a_flow_changes_type() {
+    void older_peers_stay_in_sync_when_a_flow_reopens_with_or_without_sni_routing() {
         node1.open(1);
         nodes.run(SETTLE_TIME);
         node1.tables.own.clear();
@@ -74,7 +74,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void a_new_sni_flow_overrides_a_stale_flow_on_an_older_node() {
+    void a_new_sni_flow_overrides_a_stale_flow_on_a_node_that_runs_an_older_version() {
         olderNode.open(1);
         nodes.run(SETTLE_TIME);
         node1.openSpliced(1, 7);
@@ -90,8 +90,8 @@ class SplicedFlowsTest {
         nodes.run(SETTLE_TIME);
         node1.tables.onEvent((_, _) -> {});
         node1.openSpliced(1, 8);
-        // node2 missed the change above. Make node1 rescan its flows by reconnecting a different peer. The checksums
-        // should then reveal node2's stale copy.
+        // node2 missed the change above. Reconnecting olderNode makes node1 rescan its flows without resending them to
+        // node2. The periodic checksum comparison should then reveal node2's stale copy.
         nodes.relink(node1, olderNode);
         nodes.run(LockstepCluster.DIGEST_INTERVAL.multipliedBy(2));
         assertHasSplicedFlow(node2, 1, 8);

@@ -40,7 +40,7 @@ class UnknownTargetTest {
     }
 
     @Test
-    void the_backup_can_take_over_once_clients_use_known_targets() {
+    void the_backup_can_take_over_once_it_knows_the_target_of_every_flow() {
         master.open(2);
         master.open(3);
         assertThat(canTakeOver()).isTrue();

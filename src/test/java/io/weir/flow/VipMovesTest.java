@@ -71,7 +71,7 @@ class VipMovesTest {
         nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));
         // The backup has just taken over both flows, but packets still reach the old master. A packet makes the
         // master claim that flow back. The backup gives in only if its own copy has been idle for 2 s:
-        // - Flow 0 gets a packet at once. The backup's copy is still fresh, so both nodes own the flow.
+        // - Flow 0 gets a packet at once, before the 2 s have passed. So both nodes own the flow.
         // - Flow 1 gets a packet after 4 s. The backup's copy is idle by then, so only the master owns the flow.
         master.receivePacket(0);
         nodes.run(Duration.ofSeconds(4));

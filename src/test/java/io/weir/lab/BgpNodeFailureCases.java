@@ -130,8 +130,8 @@ abstract class BgpNodeFailureCases extends BgpFixture {
     }
 
     /**
-     * Drains one server, so that losing a flow breaks its connection. Otherwise, the hash would pick the same server
-     * again and hide the loss.
+     * Drains one server, so that its connections break if the node loses their flows. Without the drain, the node would
+     * hash such a connection to the same server again, and the test would miss the loss.
      */
     private static void drain(RoutedCluster cluster, Place node) {
         Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")

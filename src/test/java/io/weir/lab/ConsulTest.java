@@ -32,7 +32,7 @@ class ConsulTest {
      */
     private static final int INSTANCES = 120;
 
-    /** Go around the instances twice, so that we also hit any instance that Weir should have removed. */
+    /** Run two round robin cycles. Just one could miss an extra instance that Weir should have removed. */
     private static final int CYCLES = 2;
 
     private static final String SERVER = "10.80.1.2";
@@ -106,7 +106,7 @@ class ConsulTest {
     @Test
     void weir_finds_all_instances_if_consul_marks_its_udp_answer_as_truncated() {
         Consul consul = Consul.start(balancer, 8600, "enable_truncate = true");
-        // Three instances fit into 512 bytes, so dnsmasq would not set the TC flag itself.
+        // Consul's truncated answer fits into 512 bytes, so the TC flag can only come from Consul, not from dnsmasq.
         Dnsmasq.start(balancer, "--server=/consul/127.0.0.1#8600", "--edns-packet-max=512");
         addInstances(consul, 0, 5);
         startNode();

@@ -149,14 +149,14 @@ class DoctorSourceAddressTest {
     }
 
     /**
-     * In a cloud, "weir doctor" can test a source address only if it is routed to this host. A file lists those
-     * addresses.
+     * In a cloud, "weir doctor" can test only the source addresses that are routed to this host. It reads them from a
+     * file that the node writes.
      */
     @Test
     void doctor_ignores_a_missing_or_corrupt_address_file() throws IOException {
         reject("ip saddr " + SOURCE);
-        // Configure :address-hook for "weir doctor" only. With a hook, the node would overwrite the file that this test
-        // writes.
+        // Only the configuration that "weir doctor" reads has an :address-hook. If the running node had one, it would
+        // overwrite the address file that this test writes.
         String proxy = proxy("web", ":port 80", SOURCE);
         configure(proxy, "");
         desired = ConfigFile.parse(

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FullNatCases {
 
-    /** Enables the metrics and the admin API. A reload cannot disable them, so all tests must keep them on. */
+    /**
+     * Enables the metrics and the admin API. The tests share one node, and a reload cannot disable these features, so
+     * every test's configuration must include them.
+     */
     static final String API_AND_METRICS = ":metrics {:enabled true} :admin-api {:enabled true}";
 
     private static final String FULL_NAT = ":mode :full-nat ";

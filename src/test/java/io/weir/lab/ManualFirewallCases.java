@@ -57,7 +57,10 @@ abstract class ManualFirewallCases {
         return site.links().get(1);
     }
 
-    /** The large payloads make Weir hand the packets to the kernel. Small ones would bypass the firewall. */
+    /**
+     * The payloads exceed the MTU of the backend link, so Weir hands the packets to the kernel. Weir would forward
+     * small packets itself, bypassing the firewall.
+     */
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "TC"})
     void the_documented_firewall_rules_let_clients_reach_backends_only_through_weir(XdpMode mode) throws Exception {

@@ -214,8 +214,8 @@ final class MockServer implements AutoCloseable {
     }
 
     /**
-     * Builds one reply for each "expect" step of a health check. Send-only steps get no separate read, which would hang
-     * if two messages arrived together.
+     * Builds one reply for each "expect" step of a health check. Send-only steps are skipped: two messages may arrive
+     * in a single read, and the server would then hang waiting for the second.
      */
     private static Stream<Reply> stepReplies(HealthCheck check) {
         return check.options().steps().stream()

@@ -33,8 +33,9 @@ class PairStateTest {
     private static final int MAX_CONNECTIONS = 6;
 
     /**
-     * A target that no test connects to. It needs its own port, or a test could pass even if the real server were
-     * missing from the BPF maps.
+     * A target that no test connects to. Its port must differ from the real servers' ports, because the data path
+     * recognizes replies by port. With a shared port, a test could pass even if the real server were missing from the
+     * BPF maps.
      */
     private static final String PLACEHOLDER_TARGET = "192.0.2.99:7099";
 

@@ -54,7 +54,8 @@ abstract class PerDatagramCases {
 
         /** Direct server return needs its own VIP, because the servers have that address too. */
         DualStack vip() {
-            // With full NAT, servers reply to the VIP. A server that had that VIP would reply to itself.
+            // DSR servers have their VIP as a local address. If full NAT used the same VIP, their replies to it would
+            // never leave the server.
             return this == DIRECT_RETURN ? OfficeNetwork.SPARE : OfficeNetwork.VIP;
         }
 

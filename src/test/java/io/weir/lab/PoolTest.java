@@ -225,8 +225,8 @@ class PoolTest {
     }
 
     /**
-     * The shared node starts with a huge deny list. This test replaces it, so running it early speeds up the other
-     * tests.
+     * The shared node starts with a huge deny list. This test leaves a short one behind, so running it early speeds up
+     * the other tests.
      */
     @Test
     @Order(2)

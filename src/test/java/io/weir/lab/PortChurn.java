@@ -22,8 +22,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Opens many short connections, to test reusing NAT ports that are still in TIME-WAIT on the server. The clients' TCP
- * timestamps differ on purpose, because the server may reject a SYN that looks old.
+ * Opens many short connections, to test reusing NAT ports that are still in TIME-WAIT on the server. On such a port,
+ * the server may reject a SYN that looks older than the previous connection. To provoke that, the clients' TCP
+ * timestamps differ.
  */
 final class PortChurn {
 

@@ -88,8 +88,8 @@ class ResetBothEndsTest {
         assertThat(console.get(explainPath + 8006).toString())
                 .contains("the target sees")
                 .doesNotContain("reset");
-        // Weir must leave these two connections alone. The first uses a proxy that never resets, and the second is
-        // never idle.
+        // Weir must leave these two connections alone. The first uses a proxy that does not reset idle connections, and
+        // the second is never idle.
         try (EchoClient kept = EchoClient.tcp(client, "192.0.2.80", 8006);
                 EchoClient active = EchoClient.tcp(client, "192.0.2.80", 8001)) {
             kept.requestDetails();

@@ -43,8 +43,8 @@ class ServersOnNodesTest {
     /**
      * A service that translates between IPv4 and IPv6. Each node uses its own address for source NAT.
      *
-     * <p>Connections keep that address after a failover. So a node that also runs the server must accept packets from
-     * its own address.
+     * <p>After a failover, existing connections keep the old node's address. If the server runs on the old node, that
+     * node must therefore accept packets from its own address.
      */
     private static final Service CROSS_FAMILY =
             new Service(VIP, 85, 9085, ":mode :full-nat :cross-family true :source-addresses [\"OWN\"]");

@@ -47,7 +47,7 @@ class SetupLabTest {
         lab.close();
     }
 
-    /** The peer has this address on a second interface, which the command line does not mention. */
+    /** The peer has the source address on its second interface. The setup command is not told about that interface. */
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.252", "2001:db8::252"})
     void haproxy_setup_fails_if_the_nat_source_address_is_already_assigned_to_the_peer(String source) {
@@ -58,7 +58,7 @@ class SetupLabTest {
 
     /** The test simulates Weir on the peer by listening on the cluster port, 7946. */
     @Test
-    void an_address_conflict_is_tolerated_if_the_peer_runs_weir() throws IOException {
+    void setup_only_warns_if_a_weir_peer_already_has_the_source_address() throws IOException {
         try (ServerSocket _ = peer.in(() -> new ServerSocket(7946))) {
             Program.Exit exit = setup(fromOption, "10.0.0.252");
             assertThat(exit.status()).isZero();

@@ -83,7 +83,8 @@ final class Weir {
     /** Makes Weir flush its cached routes and MTUs, and waits until it has done so. */
     void awaitFreshNextHops() {
         long before = setting("generation");
-        // Weir may already have flushed its cache for the test's last change, so force a new flush with a dummy route.
+        // Force a flush by adding and deleting a dummy route. The flush for the test's last change may already be over,
+        // leaving nothing to wait for.
         host.ip("route add blackhole 203.0.113.254", "route del blackhole 203.0.113.254");
         Await.until("the cached next hops are discarded", () -> setting("generation") != before);
     }

@@ -100,7 +100,7 @@ class HiddenFieldsTest {
      * constructor can lose those fields.
      */
     @Test
-    void product_code_calls_no_forbidden_record_constructors() {
+    void product_code_avoids_record_constructors_that_lose_fields() {
         assertThat(PRODUCT_CLASSES).extracting(CompiledClass::name).contains(Probe.class.getName());
         assertThat(forbiddenConstructions(PRODUCT_CLASSES))
                 .as("use a with method")
@@ -195,7 +195,10 @@ class HiddenFieldsTest {
                 control);
     }
 
-    /** Calls a {@code with} method once for each getter of the matching type, and returns the copies. */
+    /**
+     * Calls a {@code with} method repeatedly, passing it the value of each getter whose type fits. Returns the
+     * resulting copies of the record.
+     */
     private static List<Object> copies(Record record, Method method) throws ReflectiveOperationException {
         List<Object> copies = new ArrayList<>();
         for (Method accessor : record.getClass().getDeclaredMethods()) {

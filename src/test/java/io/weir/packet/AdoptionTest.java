@@ -35,7 +35,8 @@ class AdoptionTest extends PacketNamespaceTest {
     @EnumSource(Family.class)
     void a_migrated_udp_flow_can_move_away_from_an_unavailable_target(Family family) {
         run(family, script -> {
-            // A migrated flow's timestamp can appear to be in the future. That must not pin the flow to its target.
+            // A UDP flow records when its target was last checked. After a migration, that time can appear to be in the
+            // future. The target must still be rechecked.
             long futureTimestamp = script.path().tables().now() + 100L * Setup.HZ;
             assertThat(adopt(
                             script,
@@ -51,7 +52,10 @@ class AdoptionTest extends PacketNamespaceTest {
         });
     }
 
-    /** Copying the flow would revive a closed connection. A later connection from the same port is still copied. */
+    /**
+     * An upgrade copies flows from the old table to the new one. It must skip a flow that was deleted in the new table,
+     * but still copy a later connection from the same port.
+     */
     @ParameterizedTest
     @EnumSource(Family.class)
     void an_upgrade_does_not_revive_a_deleted_flow(Family family) {
@@ -97,7 +101,7 @@ class AdoptionTest extends PacketNamespaceTest {
     }
 
     @Test
-    void a_closed_sni_connection_does_not_block_its_successor() {
+    void a_closed_sni_connection_does_not_block_a_new_one_from_the_same_port() {
         run(Family.V4, script -> {
             assertThat(adopt(script, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
             assertThat(adopt(script, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);

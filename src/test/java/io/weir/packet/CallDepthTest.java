@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class CallDepthTest {
 
-    /** Lower than the verifier's limit, to leave room for new code and other compilers. */
+    /** The allowed stack size. It is below the verifier's limit, to leave room for new code and other compilers. */
     private static final int MAX_BYTES = 384;
     private static final int MAX_FRAMES = 6;
 
@@ -113,7 +113,8 @@ class CallDepthTest {
     }
 
     private static Chain deepest(BpfElf elf, Function function, Comparator<Chain> order) {
-        // Every reference to a callback counts as a call, which overestimates the depth of timer callbacks.
+        // Every reference to a callback counts as a call. This overestimates the depth of timer callbacks, which really
+        // run later, in a call chain of their own.
         Chain calleeChain = elf.callees(function).stream()
                 .map(callee -> deepest(elf, callee, order))
                 .max(order)

@@ -70,7 +70,10 @@ record ClientSocket(PacketScript script, Mode mode) {
         }
     }
 
-    /** Checks the number of per-datagram flows. Direct server return keeps no state, so it expects 0. */
+    /**
+     * Checks the number of per-datagram flows. Direct server return keeps no state, so in that mode the number must be
+     * 0, regardless of {@code count}.
+     */
     void assertRecordCount(int count) {
         DataPathTables tables = script.path().tables();
         assertThat(tables.count(State.PER_DATAGRAM)).isEqualTo(mode == Mode.DIRECT ? 0 : count);

@@ -101,7 +101,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
     }
 
     @Test
-    void an_idle_flow_gets_three_probes_after_a_takeover() {
+    void an_idle_flow_taken_over_from_a_peer_gets_three_keepalive_probes() {
         runReplicating(Family.V4, script -> {
             script.handshake(OTHER_CLIENT, VIP, TARGET);
             receivePeerReport(script, peerFlow(script), 0);
@@ -115,7 +115,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_replica_is_probed_if_its_client_has_closed(Family family) {
+    void a_replicated_flow_gets_keepalive_probes_if_its_client_has_already_closed(Family family) {
         for (int closeFlags : new int[] {RST, FIN | ACK}) {
             runReplicating(family, script -> {
                 script.path()
@@ -210,7 +210,8 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
         runReplicating(Family.V4, script -> {
             takeOverDsrFlow(script);
 
-            // This report is about an older connection, so its FINs must be ignored.
+            // A connection that is 60 s older than the local flow is a different one, so its FINs must be ignored. The
+            // 3 s in the second report could be replication delay.
             receivePeerReport(script, dsrFlow(script, PeerFlows.AGE.plusSeconds(60)), CLIENT_FIN | TARGET_FIN);
             assertFlow(script, State.ESTABLISHED, 0);
 

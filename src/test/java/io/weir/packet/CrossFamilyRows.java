@@ -179,7 +179,7 @@ final class CrossFamilyRows {
                         .counting(Reason.UNTRANSLATABLE));
     }
 
-    /** Returns a different address. For IPv6, its hash is the same. */
+    /** Returns a different address. For IPv6, the new address has the same hash as the original. */
     private static IpAddress withSwappedWords(IpAddress address) {
         return address.family() == Family.V4
                 ? new IpAddress(Family.V4, 0, address.low() + 100)

@@ -42,7 +42,10 @@ public final class DataPathTables implements AutoCloseable {
             char weir_license[] SEC("license") = "GPL";
             """);
 
-    /** Always read at least this many buckets, because flows can overflow past the configured count. */
+    /**
+     * Always read at least this many buckets, even if fewer are configured. A full bucket overflows into its
+     * neighbours.
+     */
     private static final int MIN_BUCKETS = 16;
 
     private static final int SLOT_BITS = 5;

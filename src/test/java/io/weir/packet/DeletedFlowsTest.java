@@ -56,7 +56,7 @@ class DeletedFlowsTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_deleted_flow_does_not_block_direct_connections(Family family) {
+    void a_deleted_flow_does_not_block_connections_that_bypass_the_vip(Family family) {
         run(family, script -> {
             script.handshake();
             delete(script);
@@ -199,7 +199,7 @@ class DeletedFlowsTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void deletion_still_works_when_a_client_reuses_its_port(Family family) {
+    void a_flow_can_be_deleted_after_its_client_reconnects_from_the_same_port(Family family) {
         run(family, script -> {
             script.handshake();
             script.advanceTime(2);
@@ -229,7 +229,7 @@ class DeletedFlowsTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_full_table_evicts_deleted_flows(Family family) {
+    void a_flow_marked_as_deleted_is_freed_when_the_table_fills_up(Family family) {
         run(family, script -> {
             script.handshake();
             script.path().tables().end(script.key(CLIENT, VIP, TCP));

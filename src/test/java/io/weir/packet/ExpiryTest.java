@@ -175,7 +175,7 @@ class ExpiryTest extends PacketNamespaceTest {
             script.path().objects().startExpiry();
             await(script, () -> script.path().activeFlows(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = script.syn(OTHER_CLIENT, VIP);
-            // ending(TARGET) refers to the connection that timed out above.
+            // ending(TARGET) expects one active flow fewer. The timeout above caused that decrease, not this SYN.
             script.fromClient(syn).ending(TARGET).counting(Count.SYNS).sent(script.forwarded(syn));
             Packet synAck = script.synAck(TARGET, OTHER_CLIENT);
             script.fromTarget(synAck).sent(script.returned(synAck, VIP, OTHER_CLIENT));
@@ -236,7 +236,8 @@ class ExpiryTest extends PacketNamespaceTest {
                 pauseExpiry(script, 0);
                 awaitFullScan(script);
             }
-            // The flow must still look old. On a new flow, this RST would be counted as a target failure.
+            // If the flow's age had wrapped around, this RST would seem to come right after the handshake, and would be
+            // counted as a target failure.
             script.sendReply(script.tcp(TARGET, CLIENT, RST));
         });
     }

@@ -256,7 +256,7 @@ final class FragmentationRows {
     /**
      * Checks that Weir translates and fragments a packet.
      *
-     * @param datagram the same packet, with its UDP checksum filled in
+     * @param datagram a copy of {@code packet} with the UDP checksum filled in, used to build the expected fragments
      */
     private static void assertFragmented(End end, Packet packet, Packet datagram) {
         List<Packet> fragments = datagram.fragments(IPV6_FRAGMENT_BYTES);
@@ -282,7 +282,8 @@ final class FragmentationRows {
         first.replied(Reason.FRAGMENTED, unfragmented);
         byte[] controlBlock = path.runner().controlBlock();
         path.disableChecksumOffload(true);
-        // Reinjection does not work under BPF_PROG_TEST_RUN, so rerun the program and carry skb->cb over.
+        // The program normally reinjects the packet to produce the next fragment. That does not work under
+        // BPF_PROG_TEST_RUN, so rerun the program and carry skb->cb over.
         for (int i = 0; i < fragmentCount; i++) {
             path.runner().controlBlock(controlBlock);
             check.accept(script.injectAt(Hook.INGRESS, side, unfragmented), i);

@@ -101,7 +101,8 @@ final class HelloEdgeCaseRows {
                             connection.acknowledgeReplay();
                         },
                         CONNECTION_UNKNOWN),
-                // BPF_PROG_TEST_RUN strips the outer VLAN tag, so the expected output omits it.
+                // BPF_PROG_TEST_RUN strips the outer VLAN tag from the packet that it returns. So these cases can check
+                // that tag only on the packets that Weir injects.
                 SniFixture.row("generated packets carry the client's VLAN tag", (script, connection) -> {
                     connection.requestCookie(connection.syn().tagged(7));
                     connection.expectSynToTarget(connection.hello().tagged(7), Outcome.ROUTED);

@@ -65,7 +65,8 @@ final class HelloModel {
     }
 
     /**
-     * Whether Weir may connect to a target now. If no SNI route will match, it need not wait for the whole ClientHello.
+     * Whether Weir may connect to a target now. Weir need not wait for the rest of a ClientHello that matches no SNI
+     * route.
      */
     boolean mayConnect() {
         return mustConnect() || (contiguousBytes() > 0 && SniFixture.targetOf(stream) == OTHER_TARGET);

@@ -147,7 +147,7 @@ class IdleResetTest extends PacketNamespaceTest {
     }
 
     @Test
-    void resetting_an_idle_connection_frees_its_slot() {
+    void resetting_an_idle_connection_lets_a_full_target_accept_a_new_one() {
         run(Family.V4, script -> {
             script.setPooling(resetOnIdle(TIMEOUT_SECONDS).withLimits(Map.of(TARGET, 1)));
             script.configure(setup -> Pooling.withRotation(setup, TARGET));

@@ -72,8 +72,8 @@ final class LateReplicaRows {
     }
 
     /**
-     * Test cases for a packet of an unknown connection. A standalone node sends an RST, but a cluster node drops the
-     * packet.
+     * Test cases for a packet of an unknown connection. A standalone node sends an RST. A cluster node only drops the
+     * packet, because a peer may be about to replicate the connection.
      *
      * @param configure sets up the listener
      */
@@ -128,9 +128,9 @@ final class LateReplicaRows {
     }
 
     /**
-     * Enables replication.
+     * Enables replication, and sets the age of every entry in the map "failure_marks".
      *
-     * @param ageSeconds 0 to simulate a full "failure_marks" map, or 2 to simulate an empty one
+     * @param ageSeconds 0 to simulate a full map, or 2 to make all entries expire
      */
     private static void enableReplication(PacketScript script, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(script.path().objects().map(MapShape.SETTINGS))) {

@@ -29,7 +29,7 @@ import java.util.Set;
  * @param flags the bits of {@code enum service_flag}
  * @param sources the NAT source addresses
  * @param portCount the number of NAT source ports
- * @param vips the source addresses for IPv4/IPv6 translation
+ * @param vips the VIPs that serve as source addresses after translation between IPv4 and IPv6
  */
 public record Modes(
         int flags, List<Role> sources, int portCount, int shareIndex, int shareCount, int guePort, List<Role> vips) {

@@ -131,7 +131,10 @@ public final class PacketScript {
         return tcp(from, to, SYN | ACK, TARGET_ISN, CLIENT_ISN + 1);
     }
 
-    /** Returns a UDP datagram that is long enough for XDP to handle. */
+    /**
+     * Returns a UDP datagram that is longer than a TCP header. The XDP fast path skips datagrams shorter than that
+     * header.
+     */
     public Packet udp(Role from, Role to) {
         return udp(from, to, 13);
     }

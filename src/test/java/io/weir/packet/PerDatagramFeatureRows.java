@@ -183,7 +183,8 @@ final class PerDatagramFeatureRows {
                             false,
                             true)));
                     script.setModes(Mode.FULL_NAT.modes.withPorts(1000));
-                    // Pick a target in another subnet, so that NAT uses the host's own address.
+                    // Pick a target outside the VIP's subnet, so that the NAT source is the host's own address rather
+                    // than the VIP.
                     socket.setPool(ROUND_ROBIN, LOW_MTU_TARGET);
                     Packet datagram = socket.datagram().withDestination(host, VIP.port());
                     byte[] first = script.path()
@@ -191,7 +192,7 @@ final class PerDatagramFeatureRows {
                             .frame();
                     for (int i = 0; i < 4; i++) {
                         script.fromClient(datagram).sentTo(LOW_MTU_TARGET, datagram, first);
-                        // Age the flow, so that every other datagram takes the slow path.
+                        // The slow path refreshes a flow record after 0.25 s, so every other datagram takes that path.
                         script.advanceTime(0.2);
                     }
                 }),

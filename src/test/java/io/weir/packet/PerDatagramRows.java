@@ -80,7 +80,7 @@ final class PerDatagramRows {
                     List<Role> receivers = new ArrayList<>();
                     for (int i = 0; i < 300; i++) {
                         receivers.add(socket.send(socket.datagram()));
-                        // Age the flows, so that some datagrams take the slow path.
+                        // Advance the clock, so that some datagrams take the slow path to refresh their flow record.
                         socket.script().advanceTime(0.04);
                     }
                     assertThat(Collections.frequency(receivers, OTHER_TARGET)).isBetween(27, 33);
@@ -168,7 +168,8 @@ final class PerDatagramRows {
     }
 
     /**
-     * Test cases for datagrams from different clients. Each case first sends from CLIENT, to enable the XDP fast path.
+     * Test cases for datagrams from different clients. Each case first sends from CLIENT to cache the next hops, which
+     * the XDP fast path needs.
      */
     private static List<Row> clients(Mode mode) {
         return List.of(

@@ -78,7 +78,7 @@ final class PoolRows {
                     setPool(script, LEAST_CONNECTIONS, TARGET);
                     int idleTarget = Setup.index(TARGET, script.family());
                     for (int position = 0; position < 20; position++) {
-                        // Build a pool that has the idle target at this position.
+                        // Build a pool of 20 consecutive targets, with the idle target at index "position".
                         int first = idleTarget - position;
                         List<Integer> slots = IntStream.range(0, 1000)
                                 .mapToObj(slot -> first + slot % 20)

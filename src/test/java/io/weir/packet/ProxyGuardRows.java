@@ -27,7 +27,8 @@ import java.util.stream.Stream;
 
 /**
  * Test cases for guard probes. A guard probe is an empty SYN-ACK that checks whether the target still has a connection
- * open. Without this check, a client could start a new connection that has no PROXY header.
+ * open. Without this check, a client could reopen a closed connection by replaying its SYN cookie, and then send its
+ * own PROXY header.
  */
 final class ProxyGuardRows {
 

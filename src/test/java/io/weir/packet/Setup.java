@@ -40,7 +40,10 @@ public record Setup(
         Settings.Guards guards,
         List<SniRoute> sniRoutes) {
 
-    /** A fake tick rate, chosen so that flows never time out on their own during a test. */
+    /**
+     * A fake tick rate, far above the kernel's. It stretches all timeouts, so that flows never time out on their own
+     * during a test.
+     */
     public static final int HZ = 1_000_000;
 
     public static final int ESTABLISHED_SECONDS = 300;

@@ -121,7 +121,7 @@ final class SetupWriter implements AutoCloseable {
         NodeAbi.Settings.SEED.set(settings, Integer.toUnsignedLong(setup.seed()));
         Set<Optional<IpAddress>> addresses =
                 setup.listeners().stream().map(Listener::address).collect(Collectors.toSet());
-        // Include the previous VIPs, so that their pending handshakes can finish.
+        // Keep the previous configuration's VIPs in the filter, so that pending handshakes to them can finish.
         VipFilter filter = VipFilter.of(
                 Stream.concat(addresses.stream(), previousVips.stream()).toList());
         for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
@@ -342,7 +342,8 @@ final class SetupWriter implements AutoCloseable {
         for (Listener listener : setup.listeners()) {
             for (Protocol protocol : listener.protocols()) {
                 int listenerBit = protocol == Protocol.TCP ? 1 : 2;
-                // With a port range, the targets may use the same ports, so set the target flag too.
+                // If the listener has a port range, its targets may listen on that range too. So also flag these ports
+                // as target ports.
                 int portBits = listener.ports().isOnePort() ? listenerBit : listenerBit | listenerBit << 2;
                 for (int port = listener.port(); port <= listener.lastPort(); port++) {
                     bits.merge(port, portBits, (a, b) -> a | b);

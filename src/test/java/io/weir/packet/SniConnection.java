@@ -321,8 +321,8 @@ final class SniConnection {
     }
 
     /**
-     * Asserts that the connection's timer fires after {@code seconds}. Returns the result of processing the timer's
-     * wake-up packet.
+     * Asserts that the connection's timer fires after {@code seconds}. The timer injects a packet into the data path;
+     * this method returns the result of processing that packet.
      */
     Step fireTimerAfter(double seconds) {
         Packet wakeup = replayedSegment(stream.length, stream.length);

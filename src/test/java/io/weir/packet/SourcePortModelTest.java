@@ -256,7 +256,8 @@ class SourcePortModelTest extends PacketNamespaceTest {
         /**
          * Lets 0.3 s pass, which turns JUST_CLOSED into CLOSED.
          *
-         * <p>Skipped while a CLOSED connection exists, because this test models only the first second after an RST.
+         * <p>Does nothing while a CLOSED connection exists. Repeated calls would age that connection too far: this test
+         * models only the first second after an RST.
          */
         void advanceClock() {
             if (portOwners.values().stream().noneMatch(owner -> owner.stage == Stage.CLOSED)) {

@@ -132,7 +132,8 @@ final class SourcePortRows {
                     for (int port = 1; port <= 7; port++) {
                         sendSyn(template.fromPort(port), CLIENT_ISN);
                         if (port == 3) {
-                            // Let the first three ports become reusable, or the random search for a port might fail.
+                            // Wait until the NAT ports of the first three flows can be reused. Weir searches for a port
+                            // at random, and might fail if few are available.
                             script.advanceTime(3);
                         }
                     }

@@ -155,13 +155,14 @@ final class TwoMastersRows {
                         .withTtl(255));
     }
 
-    /** Builds a test that sends a packet, and checks that neighbour solicitations still pass afterwards. */
+    /** Builds a test that checks that a packet is not mistaken for another VRRP master's address announcement. */
     private static Row ignoredPacketRow(String description, Function<Link, Packet> packet) {
         return rows(description, link -> {
                     link.expectPassed(packet.apply(link)
                             .with(link.allHostsMac(), OTHER_MASTER)
                             .frame());
-                    // If Weir mistook the packet for another master's announcement, this solicitation would be dropped.
+                    // If Weir mistook the previous packet for another VRRP master's announcement, it would drop this
+                    // neighbour solicitation.
                     link.expectPassed(link.request(TARGET));
                 })
                 .stream()

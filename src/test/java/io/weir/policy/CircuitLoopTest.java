@@ -89,8 +89,8 @@ class CircuitLoopTest {
 
         assertThat(simulation.closings).isZero();
         long trials = 600 / 30;
-        // Each trial sends 3 connections, plus up to 5 more before the breaker reacts.
-        // The breaker reacts within a second, in which the target gets at most a quarter of its usual 20 connections.
+        // Each time the breaker is half-open, it allows 3 trial connections, and then takes up to a second to react. In
+        // that second, the target gets at most a quarter of its usual 20 connections.
         assertThat(simulation.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 

@@ -36,8 +36,8 @@ class ImbalanceTest {
 
     @Test
     void a_rebalance_gives_weight_only_to_targets_that_have_too_few_connections() {
-        // Only the last two targets are below the average of 100 connections. Their new weight is their shortfall. In
-        // least-connections mode (true), they keep their weight of 7.
+        // Only the last two targets are below the average of 100 connections. Their new weight is their shortfall.
+        // Passing true selects least-connections mode, in which they keep their weight of 7.
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
         assertThat(imbalance.steeringWeights(false)).containsExactly(0, 0, 50, 100);
         assertThat(imbalance.steeringWeights(true)).containsExactly(0, 0, 7, 7);

@@ -80,8 +80,8 @@ class LeastConnectionsLoopTest {
 
     @Test
     void a_target_with_longer_lived_connections_ends_up_with_more_open_connections() {
-        // The first target's connections live 8 times as long. The algorithm compensates only partly, leaving a ratio
-        // of 2 to 1.
+        // The first target's connections live 8 times as long. The algorithm compensates only partly, so that target
+        // ends up with twice as many open connections.
         Simulation simulation = new Simulation(new double[] {1, 1}, true);
         for (int update = 0; update < 400; update++) {
             simulation.update(new SteadyTraffic(8, 1));

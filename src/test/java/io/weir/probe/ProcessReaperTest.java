@@ -65,7 +65,7 @@ class ProcessReaperTest {
     }
 
     @Test
-    void ordinary_child_processes_are_killed_when_a_check_ends() throws Exception {
+    void child_processes_except_daemons_are_killed_when_a_check_ends() throws Exception {
         CompletableFuture<CheckResult> result = start(20_000);
         Files.createFile(directory.resolve("end"));
         assertThat(result.get()).isInstanceOf(CheckResult.Passed.class);

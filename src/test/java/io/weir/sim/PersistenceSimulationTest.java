@@ -26,7 +26,8 @@ class PersistenceSimulationTest {
 
     /**
      * The minimum time between two updates for one client. It exceeds any network delay, so updates cannot arrive out
-     * of order. An update does not age in transit, so a delayed update could wrongly override a newer one.
+     * of order. Otherwise a delayed update could override a newer one, because the age that it reports excludes the
+     * time in transit.
      */
     private static final int UPDATE_GAP_MS = 4_000;
 

@@ -49,12 +49,13 @@ record ClosedFirewalls(Site site, Traffic traffic) {
     }
 
     /**
-     * Whether blocking this service's clients should raise the alert {@code connections_fail}. Weir must count the
-     * servers' RSTs, and the servers must stay in service. So the firewall must be able to tell clients from health
-     * checks.
+     * Whether blocking this service's clients should raise the alert {@code connections_fail}. That requires that Weir
+     * counts the servers' RSTs, and that the servers stay in service. They stay in service only if the firewall can
+     * block clients without blocking health checks.
      */
     private static boolean isReportable(Service service) {
-        // Weir does not see the servers' RSTs with direct server return, and ignores them with a port range.
+        // The alert depends on the servers' RSTs. Weir does not see them with direct server return, and ignores them if
+        // the listener has a port range.
         return Stream.of(Feature.DSR, Feature.PORT_RANGE, Feature.CIRCUIT_BREAKER, Feature.SERVERS_ON_NODES)
                         .noneMatch(service::has)
                 && (!service.has(Feature.BGP) || service.has(Feature.SOURCE_NETWORKS));

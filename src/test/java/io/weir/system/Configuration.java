@@ -263,8 +263,8 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
         return route.servers.stream()
                 .filter(server -> server != REMOVED_SERVER || version != Version.SERVER_REMOVED)
                 .flatMap(server -> TargetFiles.containsServer(service, route, server)
-                        // The route's servers share one target file, so list the file only once. Use server 0 or 2 for
-                        // this, because they are never removed.
+                        // The route's servers share one target file, so list it for only one of them. That is server 0
+                        // or 2, which the test never removes.
                         ? Stream.of(target(
                                         service,
                                         proxy,

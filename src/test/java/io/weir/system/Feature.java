@@ -220,7 +220,8 @@ enum Feature {
             case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
             // DSR does not support these features. For example, Weir would never see a server's RST.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
-            // If both nodes have the VIP, packets sent from one node to the VIP never reach the other.
+            // Two masters both have the VIP. So a server or client on one node cannot reach the other node through the
+            // VIP.
             case TWO_MASTERS -> List.of(SERVERS_ON_NODES, CLIENTS_ON_NODES);
             // These two features together can hang a connection, even without Weir. A server with a full backlog may
             // drop the final ACK of a SYN cookie handshake. The client would then wait forever for the server to send
@@ -230,7 +231,8 @@ enum Feature {
             // CLIENTS_ON_NODES makes Weir listen on the loopback interface, which does not support native XDP.
             case XDP_NATIVE -> List.of(XDP_GENERIC, CLIENTS_ON_NODES);
             case PER_DATAGRAM -> List.of(HASHED_PERSISTENCE, STORED_PERSISTENCE);
-            // In this combination, Weir could miss a server's FIN. See docs/full-nat.md.
+            // With :source-networks, Weir could miss the FIN of a server that runs on a load balancer node. See
+            // docs/full-nat.md.
             case SOURCE_NETWORKS -> List.of(SERVERS_ON_NODES);
             // A target from a file or an SRV record has a single port, so it cannot serve a port range.
             case TARGET_FILES -> List.of(PORT_RANGE, TARGETS_FROM_SRV);
@@ -249,7 +251,7 @@ enum Feature {
 
     /**
      * Whether this feature makes Weir refuse the given connection. No feature may refuse all of a service's
-     * connections.
+     * connections, because some tests search until they find an accepted one.
      */
     boolean refuses(Connection.Plan plan) {
         return switch (this) {

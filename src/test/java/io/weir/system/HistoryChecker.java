@@ -93,7 +93,8 @@ record HistoryChecker(History history) {
         }
         InetSocketAddress peer = connection.peer.orElseThrow();
         List<Address> allowed = new ArrayList<>(service.sourceAddresses());
-        // Just after a failover, a wildcard listener may use the node's own address for source NAT.
+        // Just after a failover, the new master may not have detected the VIP yet. A wildcard listener then uses the
+        // node's own address for source NAT, instead of the VIP.
         if (service.has(NO_ADDRESS) && history.openedIn(Rule.MOVING, connection)) {
             allowed.addAll(List.of(Address.node(service.serverNet(), 0), Address.node(service.serverNet(), 1)));
         }
@@ -187,7 +188,8 @@ record HistoryChecker(History history) {
 
     private static boolean isPersistent(Connection connection) {
         Service service = connection.plan.service();
-        // Skip these clients: they may connect a second time before the sticky table has an entry for them.
+        // Skip the clients that test access lists. They may connect a second time before the sticky table has an entry
+        // for them.
         if (Address.LISTED_CLIENTS.contains(connection.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }
@@ -207,7 +209,8 @@ record HistoryChecker(History history) {
 
     /** Whether the targets changed between two connections, which allows them to reach different servers. */
     private boolean mayMove(Connection previous, Connection next) {
-        // SNI routing waits for the ClientHello, so the earlier connection may be the last to reach a server.
+        // With SNI routing, a connection reaches a server only after its ClientHello. So "previous" may be served later
+        // than "next".
         double lastServedAt = Math.max(previous.servedAt, next.servedAt);
         return history.periods(Rule.POOL_CHANGES, previous)
                 .anyMatch(period -> period.endedAt >= previous.startedAt && period.startedAt <= lastServedAt);

@@ -272,7 +272,8 @@ final class Network {
 
     /**
      * Congests the link to the clients for 0.4 s, so that all SYNs of a burst arrive before any handshake completes.
-     * Otherwise the server's accept queue would fill up, and the server would drop the remaining SYNs.
+     * Otherwise the first connections would fill a busy server's accept queue, and the server would drop the remaining
+     * SYNs.
      */
     private static Void fillQueue() throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {

@@ -128,8 +128,8 @@ final class Node {
     }
 
     /**
-     * Builds a command that runs weir in a private mount namespace. It also gets its own session, because Linux shares
-     * CPU time by session.
+     * Builds a command that runs weir in a private mount namespace. Linux divides CPU time among sessions, so setsid
+     * gives weir a fair share on a busy machine.
      */
     private String[] commandLine(String... arguments) {
         List<String> commandLine = new ArrayList<>(List.of(

@@ -176,7 +176,8 @@ final class RebalanceEvent {
                 resetConnections.add(connection);
                 openLongLived(connection.plan);
             }
-            // If the rebalance is stalled waiting for a client to come back, simulate that reconnect.
+            // A rebalance waits for the clients that it has reset to reconnect. If it is stalled, simulate another
+            // reconnect.
             boolean isWaiting = report.path("status").asText().equals("running")
                     && report.path("clients").isEmpty();
             if (isWaiting && !resetByThisRun.isEmpty() && addedCount[0] < EXTRA_CONNECTIONS) {
@@ -200,8 +201,8 @@ final class RebalanceEvent {
     }
 
     /**
-     * Lists the proxy's extra connections that were opened before {@code time} and are still open. Skips any that might
-     * bypass the VRRP master.
+     * Lists the connections to the proxy that this class opened before {@code time} and that are still open. Skips any
+     * that might bypass the VRRP master.
      */
     private List<Connection> openSince(double time, String proxy) {
         return extraConnections.stream()

@@ -71,7 +71,7 @@ final class ScenarioRunner {
 
     /**
      * Pauses so that the next disruption hits well-established connections. The pause must exceed {@code
-     * History.LEAD_SECONDS}.
+     * History.LEAD_SECONDS}, because connections younger than that are allowed to break.
      */
     static void letTrafficRun() {
         LockSupport.parkNanos(PAUSE_BETWEEN_EVENTS.toNanos());

@@ -75,7 +75,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void config_faults_leave_the_rest_of_a_scenario_unchanged() {
+    void adding_config_faults_to_a_scenario_keeps_its_other_events_and_its_initial_configuration() {
         scenarios(50).forEach(scenario -> {
             Scenario withoutFaults = scenario.withoutConfigFaults();
             assertThat(withoutFaults.withReleasedKeysOnly().events())

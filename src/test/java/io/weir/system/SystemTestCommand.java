@@ -87,7 +87,8 @@ public final class SystemTestCommand implements Callable<Integer> {
     private Scenario fullScenario(long scenarioSeed) {
         Scenario scenario =
                 against.isPresent() ? Scenario.of(scenarioSeed).withReleasedKeysOnly() : Scenario.of(scenarioSeed);
-        // Fault injection needs commands that older Weir versions lack.
+        // Configuration faults need commands that older Weir versions lack. Leave the faults out, unless --accidents
+        // asks for them.
         return against.isPresent() && !accidents ? scenario.withoutConfigFaults() : scenario;
     }
 

@@ -81,7 +81,8 @@ record TargetFiles(Site site) {
      * Runs {@code event} while the target files are deleted. The nodes must keep their latest targets, even across a
      * restart.
      *
-     * <p>First removes one server from the files, except where that could activate a backup server.
+     * <p>To make the latest targets differ from the initial ones, this method first removes one server from the files.
+     * It skips that step for services where it could activate a backup server.
      */
     void runWithFilesMissing(Runnable event) {
         if (services().isEmpty()) {

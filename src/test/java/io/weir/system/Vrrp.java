@@ -84,10 +84,11 @@ final class Vrrp implements Steering {
     }
 
     /**
-     * Waits until the host has learned the announcer's MAC, and then deletes its neighbour entries for the VIPs.
+     * Waits until the host has learned the MAC of the node that announced the VIPs. Then deletes the host's neighbour
+     * entries for the VIPs.
      *
-     * <p>Avoid "ip neighbour flush": it can trigger two ARP requests. In a split brain, both masters answer the second
-     * request, so the host could keep the wrong MAC.
+     * <p>Avoid "ip neighbour flush": it can trigger two ARP requests. In a split brain, Weir lets only one master
+     * answer the first request. Both answer the second, so the host could keep the wrong MAC.
      */
     void expireNeighbourEntries(Host host, Node announcer) {
         String links = announcer.host().ip("link show");

@@ -110,9 +110,13 @@ public final class Browser implements AutoCloseable {
                 Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", dark ? "dark" : "light"))));
     }
 
-    /** Speeds up JavaScript timers in pages opened from now on. The page's clock skips the time saved. */
+    /**
+     * Speeds up JavaScript timers in pages opened from now on. When a timer fires early, the page's clock jumps ahead
+     * to the time when it was due.
+     */
     public void speedUpTimers(int factor) {
-        // Between timers, the clock runs at normal speed. A faster clock could make the page's requests time out.
+        // The page's clock jumps ahead when a timer fires, and otherwise runs at normal speed. A clock that always ran
+        // fast could make the page's requests time out.
         devTools("Page.addScriptToEvaluateOnNewDocument", Map.of("source", """
                         const now = performance.now.bind(performance);
                         const wait = window.setTimeout;

@@ -66,7 +66,10 @@ final class MetricsHandler extends Handler.Abstract {
         return true;
     }
 
-    /** Reads the metrics for one scrape at a time, because their memory use is unknown until they have been read. */
+    /**
+     * Reads the metrics for one scrape at a time. A scrape's memory use is known only after the read, so concurrent
+     * reads could overrun the memory budget.
+     */
     private synchronized Scrape read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {
             List<MetricFamily> families = metrics.families();

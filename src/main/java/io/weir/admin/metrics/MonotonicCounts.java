@@ -55,7 +55,8 @@ final class MonotonicCounts<K, S> {
             for (Map.Entry<S, long[]> before : last.entrySet()) {
                 long[] row = current.get(before.getKey());
                 isSame &= Arrays.equals(row, before.getValue());
-                // Counters restart at 0 when a target moves to another index. If one decreased, assume all restarted.
+                // A target's counters restart at 0 when it moves to another index. If any counter in the row decreased,
+                // assume that the whole row restarted.
                 if (row == null || hasDecreased(row, before.getValue())) {
                     add(offsets, before.getValue());
                 }

@@ -152,7 +152,7 @@ final class TrafficMetrics {
                 opened.add(openedCounts.update(target, slots, scrape.isConfigured(target))[0], backend.labels());
             }
         });
-        // Also publish the counters of targets that have been removed.
+        // The remaining rows belong to targets that have been removed. Publish their counters too.
         openedCounts
                 .updateAll(rows, scrape::isConfigured)
                 .forEach((target, row) -> opened.add(row[0], MetricTargets.labelsOf(target)));

@@ -149,8 +149,8 @@ public record ClusterRoutes(ManagedNode node) {
     }
 
     /**
-     * Warns if a NAT source address is not announced over BGP. Connections that use that address would break if this
-     * host went down.
+     * Warns if a NAT source address is not announced over BGP. Replies to that address can reach only this host, so its
+     * connections would break if the host went down.
      */
     private String fullNatWarning() {
         BgpStatus bgp = node.bgp().get();

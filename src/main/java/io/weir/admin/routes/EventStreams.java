@@ -123,7 +123,10 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Unsent notices. Route changes are sent first, to keep the events in order. */
+        /**
+         * Notices that must wait until all queued route changes are sent, so that no notice overtakes an earlier route
+         * change.
+         */
         private final List<Notice> pending = new ArrayList<>();
 
         Subscriptions(List<String> kinds) {

@@ -111,8 +111,8 @@ record OneTargetRoutes(ManagedNode node) {
     }
 
     /**
-     * Discovered targets are read-only, so changing one is an error. A 404 would wrongly tell the CLI that the target
-     * is already gone.
+     * Returns an error if the target comes from service discovery, which makes it read-only. The error is not a 404,
+     * which would wrongly tell the CLI that the target is already gone.
      */
     private Optional<HttpError> errorIfDiscovered(String target, Proxy proxy) {
         String advice = "change it there, or run 'weir drain " + target + "' to stop its new connections";

@@ -96,7 +96,8 @@ public record NodeAddress(
             return Optional.of(NodeLocation.of(services.load(file).desired().settings()));
         } catch (CommandFailure invalid) {
             Optional<NodeLocation> found = services.locateDespiteErrors(file);
-            // The path may be mistyped, so falling back to a default could select the wrong node.
+            // If the file is missing, its path may be mistyped. Fail, because the default API address could belong to
+            // the wrong node.
             if (found.isEmpty() && !isExplicit && Files.notExists(file)) {
                 throw invalid;
             }

@@ -288,7 +288,8 @@ final class SetupCommand extends CliCommand {
     }
 
     /**
-     * Builds this node's setup from another node's options. Returns empty for a VRRP cluster of more than two nodes.
+     * Builds this node's setup from another node's options. Returns empty for a VRRP cluster of more than two nodes,
+     * where the operator must set up keepalived by hand.
      */
     private Optional<Setup> setupFromOptions(List<String> options, List<String> routedSources) {
         SetupCommand command = new SetupCommand();

@@ -135,7 +135,9 @@ final class TraceCommand extends NodeCommand {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
         // Direct server return leaves the addresses unchanged, so print the target explicitly.
-        // Skip ICMP errors, which may be going to the client, and packets that are translated only after fragmentation.
+        //
+        // Do not print it for an ICMP error, which may be going to the client. Also skip a packet that is about to be
+        // fragmented: its addresses are translated later.
         if (out.equals(in)
                 && packet.verdict().equals(Reason.Verdict.FORWARDED.text())
                 && !packet.reason().equals(Optional.of(Reason.FRAGMENTED.text()))

@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
 
     /**
-     * The threshold for the chi-squared test of counts against weights. With three servers, 1 run in 22,000 fails by
-     * chance.
+     * The chi-squared threshold for testing whether the servers' connection counts match their weights. With three
+     * servers, 1 run in 22,000 fails by chance.
      */
     static final double MAX_CHI_SQUARED = 20;
 

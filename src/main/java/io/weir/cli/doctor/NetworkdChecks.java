@@ -32,8 +32,8 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> ifindexOf)
     private static final List<String> DROP_IN_ROOTS = List.of("usr/lib", "usr/local/lib", "run", "etc");
 
     /**
-     * Warns if systemd-networkd would remove this address. A keepalived address must not be made static, or the VRRP
-     * backup would have it too.
+     * Warns if systemd-networkd would remove this address. The suggested fix is to make the address static, unless
+     * keepalived manages it: a VRRP backup must not keep the address.
      */
     Optional<Finding> of(IpAddress address, String interfaceName, boolean isManagedByKeepalived) {
         String fix = isManagedByKeepalived ? "KeepConfiguration=yes" : "Address=" + Cidr.of(address);

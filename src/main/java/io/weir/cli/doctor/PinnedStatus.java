@@ -161,7 +161,7 @@ public final class PinnedStatus {
         Map<String, Double> familyShares = new HashMap<>();
         counts.forEach((index, count) -> Optional.ofNullable(image.targets().get(index))
                 .ifPresent(target -> familyShares.merge(target.toString(), count * slotPercent, Double::sum)));
-        // If a target serves both IPv4 and IPv6, show its percentage for only one of them.
+        // A target may have one share of the IPv4 traffic and another of the IPv6 traffic. Show only one of the two.
         shares.putAll(familyShares);
     }
 

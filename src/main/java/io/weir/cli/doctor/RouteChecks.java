@@ -119,13 +119,16 @@ record RouteChecks(
                 + " through another router, or not at all: make "
                 + (vrrp.isUsed() ? "the floating gateway address" : "this host")
                 + " its default gateway; 'ip route get " + clients.getFirst() + "' on the backend shows the route";
-        // Downgrade to a warning if this routing may be intended. For example, ECMP may send the replies through a
-        // peer. Or only clients behind routers are affected, and the service may have no such clients.
+        // Only warn if the backend's return route may be intended. For example, ECMP may send the replies through a
+        // peer. The route is also harmless if it affects only remote clients and the service has none.
         boolean mayBeIntended = anyReturned || REMOTE_CLIENTS.containsAll(clients) || (hasPeers && !vrrp.isUsed());
         return mayBeIntended ? warning(text) : problem(text);
     }
 
-    /** Whether the backend's reply arrived on an interface where Weir can translate it. */
+    /**
+     * Whether the backend's reply arrived where Weir can translate it: on the interface that leads to the backend, or
+     * on one where the proxy does not listen for clients.
+     */
     private static boolean hasReturned(ProbeSet set, Set<String> arrivedOn) {
         var listening = set.backend().proxy().listen().interfaces();
         return arrivedOn.contains(set.nic()) || (!arrivedOn.isEmpty() && Collections.disjoint(listening, arrivedOn));

@@ -77,7 +77,8 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> writeErrors(Sandbox sandbox, ControlPlane control) {
-        // Skip the FIFO if it already exists, because keepalived may own it.
+        // Skip the write check for an existing FIFO: keepalived may have created it, in a directory that Weir cannot
+        // write to.
         return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.checkWrite(file).stream());
     }
 

@@ -72,7 +72,7 @@ final class SourceAddressChecks {
     private boolean receivesReplies(IpAddress source) {
         Settings settings = desired.settings();
         try (RoutingTable routes = new RoutingTable()) {
-            // An IPv6 address becomes local only after duplicate address detection.
+            // Ask the routing table, because an assigned IPv6 address is usable only after duplicate address detection.
             return routes.isLocal(source.bytes())
                     && (settings.addressHook().isEmpty()
                             || new RoutedAddresses(settings.pinPath()).read().contains(source));

@@ -27,7 +27,8 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
 
     /** Whether the packet is the backend's reply to this probe. */
     private boolean isAnsweredBy(ByteBuffer packet) {
-        // A reply to a NAT address proves nothing about the route to the client, so require the client's address.
+        // Require a reply to the client's address. If NAT changed the probe's source, the reply proves nothing about
+        // the route to the client.
         ByteBuffer expected = ByteBuffer.allocate(2 * client.bytes().length + 4)
                 .put(backend.address().bytes())
                 .put(client.bytes())

@@ -69,7 +69,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.of(() -> {
-            // Complain about VIPs before complaining that the node is running. The operator must move the VIPs first.
+            // If a running node still holds VIPs, report that error first. The operator must move the VIPs before
+            // stopping the node.
             if (!force && PinLock.holderPid(pinPath).isPresent()) {
                 requireNoVips();
             }

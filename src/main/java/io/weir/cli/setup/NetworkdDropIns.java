@@ -18,8 +18,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Generates drop-in files so that systemd-networkd keeps Weir's addresses and routes when it restarts. The files matter
- * only at a restart, so networkd need not be reloaded.
+ * Generates drop-in files so that a restart of systemd-networkd does not remove Weir's addresses and routes. The files
+ * matter only at such a restart, so networkd need not be reloaded.
  */
 final class NetworkdDropIns {
 

@@ -110,7 +110,8 @@ public final class SetupFiles {
     /**
      * Records that Weir replaces another load balancer.
      *
-     * @param fixedAddresses this host's static addresses, which are unsafe as VIPs
+     * @param fixedAddresses this host's static addresses. They are unsafe as VIPs, because after a failover both hosts
+     *     would have them
      */
     SetupFiles replacing(Dialect replaced, List<IpAddress> fixedAddresses) {
         this.replacedProgram = Optional.of(replaced.program());

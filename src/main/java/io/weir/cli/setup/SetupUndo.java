@@ -198,7 +198,10 @@ public final class SetupUndo {
         }
     }
 
-    /** Restores a file by renaming its backup. Copying would expose root to a symlink attack. */
+    /**
+     * Restores a file by renaming its backup. This code runs as root, so copying the backup would risk a symlink
+     * attack.
+     */
     private static void restore(Path file, Optional<Path> backup) {
         try {
             if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {

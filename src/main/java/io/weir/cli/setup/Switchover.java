@@ -108,7 +108,7 @@ public final class Switchover {
 
     /** Checks that a NAT source address can fail over together with the VIPs. */
     private void requireMovable(IpAddress source, Optional<IpAddress> peer) {
-        // A single host without keepalived never fails over, so any of its own addresses will do.
+        // A single host without keepalived never fails over, so any of its addresses can be the NAT source.
         if (vrrpAddresses.contains(source) || (vrrp.isEmpty() && peer.isEmpty() && network.hasAddress(source))) {
             return;
         }

@@ -70,8 +70,8 @@ public final class DrainWait {
     }
 
     /**
-     * Makes drains wait at least two intervals after a peer dies, so that the other nodes have time to update their
-     * connection counts.
+     * Takes the interval at which nodes count their connections. After a peer dies, drains wait at least two intervals,
+     * so that the other nodes have time to update their counts.
      */
     public void setCountInterval(Duration interval) {
         holdMs = Math.max(MIN_HOLD_MS, 2 * interval.toMillis());

@@ -278,7 +278,8 @@ public final class FactExchange {
             applyLocally(store.configuredFacts(_ -> true));
         }
         if (clock.nowMs() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // Peers may have ignored our first failure reports just after sharing was enabled, so send them again.
+            // This node has just started to share health results. Peers that had not started yet ignored its failure
+            // reports, so send them again.
             repeatFailuresAt = Long.MAX_VALUE;
             onDecisions(conflicts.overruledFailures(), clock);
         }

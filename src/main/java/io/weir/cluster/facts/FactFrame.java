@@ -56,8 +56,8 @@ sealed interface FactFrame {
     record BucketRequest(long buckets) implements FactFrame {}
 
     /**
-     * Ends the response to a {@link Digest} request. {@code checksHash} is copied from the request. If the requester's
-     * health check settings have changed in the meantime, the requester synchronizes again.
+     * Ends the response to a {@link Digest} request. {@code checksHash} echoes the requester's hash of its health check
+     * settings. If that hash is outdated by now, the requester synchronizes again.
      */
     record Done(long checksHash) implements FactFrame {}
 

@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 /**
  * Stores the target state that the nodes share: health, circuit breakers and drains.
  *
- * <p>A target's state expires some time after all nodes have removed the target. Nodes stop sending it well before they
- * delete it, so that a peer cannot bring it back.
+ * <p>A target's state is deleted some time after all nodes have removed the target. Nodes stop sending the state well
+ * before then. Otherwise, a node that has just deleted the state could receive it again from a peer.
  */
 final class FactStore {
 
@@ -136,7 +136,7 @@ final class FactStore {
         }
     }
 
-    /** Returns the keys that are about to expire. */
+    /** Returns the keys that will expire soon, unless a peer confirms that their targets are still configured. */
     List<FactKey> unconfirmed(long now) {
         return entries.values().stream()
                 .filter(entry -> ageMs(entry, now) >= CONFIRM_AFTER_INTERVALS * interval)

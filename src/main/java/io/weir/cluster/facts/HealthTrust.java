@@ -17,8 +17,7 @@ import java.util.stream.Collectors;
  * Decides which health reports to trust. A peer's check result is trusted only while that peer is alive and still
  * checks the target. An operator's reports are always trusted.
  *
- * <p>Nodes of older Weir versions always trust the latest check result. They also report circuit breakers that were
- * opened by failed checks.
+ * <p>Older Weir versions lack these rules, and always trust the latest check result.
  */
 final class HealthTrust {
 
@@ -88,7 +87,7 @@ final class HealthTrust {
     }
 
     boolean isTrusted(SharedFact.Health fact, ProxyTarget target) {
-        // A peer that has died or stopped checking the target would never report the target's recovery.
+        // Distrust a peer that has died or stopped checking the target, because it would never report a recovery.
         return fact.manual()
                 || peers.isUp(fact.node())
                         && !peersNotSharingHealth.contains(fact.node())

@@ -84,8 +84,8 @@ final class LocalDecisions {
     }
 
     /**
-     * Stores a health check result, and returns whether to send it to the peers. A node's first check must not overrule
-     * a trusted peer's failure report.
+     * Stores a health check result, and returns whether to send it to the peers. If a trusted peer has reported a
+     * failure, a success is sent only if this node's previous check failed too.
      *
      * @param failure the cluster's current failure report for the target, or null
      */

@@ -25,8 +25,8 @@ public interface LinkHandler {
     enum DialResult {
         WANTED,
         /**
-         * We reached a known member through an alias, such as a VIP. This is not an error. Links use only advertised
-         * addresses, so the connection is closed.
+         * We reached a known member through an alias, such as a VIP. This is not an error. But the connection is
+         * closed, because a link must use the address that the member advertises.
          */
         MEMBER_ELSEWHERE,
         /** This node connected to a peer's address, but a different node answered. */

@@ -55,7 +55,7 @@ public final class TestHandshake {
 
     static Session handshake(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         socket.setSoTimeout(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
-        // Announce the remote node's address as ours, so that it does not connect back to us.
+        // The remote node must not connect back to us. A node never dials its own address, so announce that as ours.
         Identity self = new Identity(PROBE_ID, UUID.randomUUID(), address, Duration.ZERO);
         Handshake.IdentityProvider provider =
                 node -> new Identity(PROBE_ID, self.bootId(), node.address(), self.uptime());

@@ -55,10 +55,10 @@ public final class Agreement {
             Header revision, Map<String, Long> stranded, int nodes, List<String> failures, List<String> timedOut) {}
 
     /**
-     * An immutable snapshot of this node's revisions.
+     * An immutable snapshot of this node's configuration revisions.
      *
      * @param deadline when an unconfirmed revision will be rolled back
-     * @param behind a status message, if revisions are missing here
+     * @param behind a status message, if this node lacks some revisions
      * @param hasFitPeer whether a peer can take over the VIPs
      * @param isCatchingUp whether a peer has newer revisions
      */

@@ -93,7 +93,8 @@ public record History(Map<String, Header> byId) {
         Set<String> settled = byId.values().stream()
                 .flatMap(header -> header.discards().stream())
                 .collect(Collectors.toSet());
-        // Reinstalling a node gives its first revision a new id, so match first revisions by their text too.
+        // A reinstalled node recreates its first revision under a new id. Collect the text hashes of first revisions
+        // that were already discarded, so that such a copy is not reported as lost.
         Set<String> settledFirstTexts = byId.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::baseHash)
@@ -113,24 +114,25 @@ public record History(Map<String, Header> byId) {
     }
 
     /**
-     * Whether {@code first} equals a revision in {@code chain}, ignoring access lists. The lists can differ harmlessly
-     * after a reinstall or an upgrade.
+     * Whether {@code first}, a revision without a parent, equals a revision in {@code chain} apart from its access
+     * lists. The lists can differ harmlessly after a reinstall or an upgrade.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // If both are initial revisions with access lists, different lists are a real conflict.
+                // Do not ignore the access lists if each side has only its initial revision, and both revisions contain
+                // lists.
                 .filter(winner -> chain.size() > 1 || !first.isFirstWithLists() || !winner.isFirstWithLists())
                 .anyMatch(winner -> first.baseHash().equals(winner.baseHash()));
     }
 
     /**
-     * Guesses from revision numbers whether {@code header} is an ancestor of {@code chain}. Parent links may be
-     * missing.
+     * Whether {@code header} may be an ancestor of the revisions in {@code chain}. This is a guess based on revision
+     * numbers, because the revisions in between may be missing.
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // Once old revisions have been pruned, a conflicting branch can have low revision numbers too.
-        // A revision created after "oldest" cannot be its ancestor, even with a lower number.
+        // A lower number suggests an ancestor. But in a pruned history, the revision could be on a conflicting branch.
+        // So check the time too: an ancestor cannot have been created after "oldest".
         boolean isNewerChange = chain.size() >= retention(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().timeMs() > oldest.origin().timeMs();

@@ -43,10 +43,10 @@ public record Revision(Header header, String encoded) {
     public record Origin(String author, String node, long timeMs, String note) {}
 
     /**
-     * A revision's metadata.
+     * A configuration revision's metadata.
      *
-     * @param parent the previous revision's id; empty for a first revision
-     * @param baseHash like {@code textHash}, but ignores the access lists of a first revision
+     * @param parent the previous revision's id; empty if there is none
+     * @param baseHash if there is no parent, the hash of the text without its access lists; otherwise {@code textHash}
      * @param confirmSeconds the time until an automatic rollback; 0 for never
      * @param discards the ids of revisions that an operator has discarded
      * @param size the total length in characters

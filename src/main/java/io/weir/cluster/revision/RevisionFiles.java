@@ -198,7 +198,8 @@ public final class RevisionFiles implements RevisionStore {
                     .toList()) {
                 write(revision);
                 unwritten.remove(revision.id());
-                // Backdate the file, because the rollback timeout starts at its modification time.
+                // Backdate the file to when the revision was first stored, because the rollback timeout starts at the
+                // file's modification time.
                 Files.setLastModifiedTime(
                         directory.resolve(revision.id()),
                         FileTime.fromMillis(storedAt.getOrDefault(revision.header(), 0L)));

@@ -46,8 +46,8 @@ public interface RevisionStore {
         Optional<Header> newest = history.head()
                 .map(head ->
                         isOverdue(head, wallMs) ? history.get(head.parent()).orElse(head) : head);
-        // If the newest revision failed to apply, prefer the one that ran last. Take its id from lastRun(), because a
-        // full disk can leave fallback() out of date.
+        // fallback() is present if the newest revision failed to apply. In that case, prefer the revision that ran
+        // last. A full disk can leave an outdated id in fallback(), so take the id from lastRun().
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)

@@ -52,7 +52,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
             return verified(encoded);
         }
 
-        /** Rebuilds the revision from its configuration text. Empty if the text does not match. */
+        /** Rebuilds the revision from its configuration text. Empty if the text does not belong to this revision. */
         Optional<Revision> withText(String text) {
             return verified(headerOf(encoded) + text);
         }

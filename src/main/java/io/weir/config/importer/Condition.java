@@ -15,7 +15,10 @@ import java.util.function.Predicate;
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
-    /** Larger key sets are not indexed, to save memory. */
+    /**
+     * The most server names or client prefixes in one key set. Larger sets are not indexed for rule lookup, to save
+     * memory.
+     */
     private static final int MAX_KEYS = 256;
 
     static Condition of(Predicate<Connection> test) {

@@ -142,7 +142,7 @@ public final class Directive {
         affects(effect);
     }
 
-    /** Records that Weir will behave differently, without warning the user. */
+    /** Records that Weir will behave differently from this directive. This method adds no warning for the user. */
     void affects(Effect effect) {
         remarks.effects.add(Map.entry(this, effect));
     }

@@ -77,8 +77,8 @@ final class Draft {
     }
 
     /**
-     * Returns the wildcard addresses (0.0.0.0, :: or both) that are bound on this listener's port. Ports can share a
-     * proxy only if these are the same.
+     * Returns the wildcard addresses (0.0.0.0, :: or both) that are bound on this listener's port. Two ports can share
+     * a proxy only if they have the same wildcard addresses.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         if (!listener.isWildcard()) {

@@ -23,13 +23,16 @@ public final class Import {
         OWN_PAGE,
         /** Backends on this host will see the client's IP instead of the load balancer's. */
         CLIENT_ADDRESS,
-        /** Weir may treat IPv4 clients differently. */
+        /** The original load balancer and Weir may treat IPv4 clients differently. */
         IPV4_CLIENTS,
         /** The original load balancer and Weir may accept, refuse or route IPv6 clients differently. */
         IPV6_CLIENTS,
         /** Weir does not serve clients that run on the balancer's own host. */
         LOCAL_CLIENTS,
-        /** Weir matches fewer SNI names than the original pattern did. */
+        /**
+         * The original SNI pattern also matched longer names that Weir does not, such as a.b.example.com for
+         * *.example.com.
+         */
         LONGER_NAMES,
         /** The original load balancer and Weir treat clients differently while a server is down. */
         SERVER_DOWN,

@@ -38,8 +38,8 @@ final class KeepalivedMacros {
     }
 
     /**
-     * Whether a line ends in a backslash that is outside a comment. In a comment, that byte may be part of a Shift JIS
-     * or GBK character.
+     * Whether a line ends in a backslash. Comments are ignored, because there the same byte may be the second half of a
+     * Shift JIS or GBK character.
      */
     static boolean endsInBackslash(String text) {
         return text.stripTrailing().endsWith("\\")

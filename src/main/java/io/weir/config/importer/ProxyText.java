@@ -204,7 +204,7 @@ final class ProxyText {
             primary.origin.differs(
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
-        // Without a persistence table, fall back to hashing if the default pool needs session persistence.
+        // If there is no persistence table, or SNI routes rule it out, provide session persistence by hashing.
         if (!usesTable(primary) || !routing.byName().isEmpty()) {
             // Hash-based persistence affects only the default pool, so ignore the other pools.
             boolean usesHash =

@@ -43,7 +43,10 @@ final class Server {
         }
     }
 
-    /** Switches to DNS SRV lookup. A weight of 100 leaves the weights in the SRV records unchanged. */
+    /**
+     * Switches to DNS SRV lookup. The server's weight then scales the SRV records' weights, and 100 leaves them
+     * unchanged.
+     */
     void useSrv(String srvName) {
         setHost(srvName);
         isSrv = true;

@@ -40,7 +40,7 @@ final class TargetsText {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
         checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
         // If the checks differ in type or content, factor out only their timing settings. Each target keeps its own
-        // :type, or it would inherit keys such as :send.
+        // :type, because a check without one inherits keys such as :send from the defaults.
         boolean differInContent = Stream.of("command", "send", "expect", "steps")
                 .anyMatch(key -> !common.containsKey(key) && checks.stream().anyMatch(check -> check.containsKey(key)));
         if (!common.containsKey("type") || differInContent) {

@@ -49,7 +49,7 @@ public final class HealthCheckKeys {
                 keys.key("port", "port to check").inherited(Kind.PORT, "the target's port", HealthCheck::port),
                 keys.key("verify-tls", "verify the target's certificate").flag(HealthCheck::verifyTls));
         check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
-        // Health checks use the same PROXY protocol version as client connections, or else version 1.
+        // Health checks use the proxy's PROXY protocol version, or version 1 if the proxy sets none.
         check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                 .maybe(
                         Kind.FLAG,
@@ -87,8 +87,8 @@ public final class HealthCheckKeys {
     }
 
     /**
-     * Groups consecutive status codes into ranges, such as 200-299. Short runs stay ungrouped, because older Weir
-     * versions cannot parse ranges.
+     * Groups consecutive status codes into ranges, such as 200-299. Older Weir versions cannot parse ranges, so short
+     * runs stay ungrouped to keep most configurations compatible.
      */
     private static List<List<Integer>> ranges(List<Integer> codes) {
         List<List<Integer>> ranges = new ArrayList<>();

@@ -25,7 +25,10 @@ public final class RouteKeys {
 
     private static final Map<String, Object> TARGETS_ONCE = JsonSchema.exactlyOneOf(List.of("target", "targets"));
 
-    /** The schema of a source route, for output only. To parse, use {@link #sourceRoute}. */
+    /**
+     * The schema of a source route. It lacks the proxy's defaults, so use it only for output. To parse, use {@link
+     * #sourceRoute}.
+     */
     public static final Structure<SourceRoute> SOURCE_ROUTE = sourceRoute(GroupKind.ANY);
 
     public static final Structure<SniRoute> SNI_ROUTE = sniRoute(GroupKind.ANY);

@@ -83,7 +83,7 @@ public final class Keys<R> {
         return new Keys<>(section, defaults, needed, collector);
     }
 
-    /** Returns a Keys object that reads the same map, but for a nested record. */
+    /** Returns a Keys object for a nested record whose keys are in the same EDN map as the outer record's keys. */
     public <P> Keys<P> part(Function<R, P> part) {
         Consumer<Key<R, ?>> outer = collector;
         return new Keys<>(
@@ -117,7 +117,7 @@ public final class Keys<R> {
 
     /** Whether the caller can skip reading this key because it is absent. */
     public boolean skipIfMissing(String name) {
-        // A collector lists all declared keys, so no key may be skipped while a collector is set.
+        // declaredBy() sets a collector to list every key that a parser can read. In that case, skip no key.
         if (collector != null || has(name)) {
             return false;
         }

@@ -69,7 +69,8 @@ public record BackendDraft(
     private List<String> commands(IpAddress vip) {
         boolean isV4 = vip.family() == Family.V4;
         List<String> commands = new ArrayList<>();
-        // Only IPv4 needs these settings. An IPv6 VIP is on loopback, and other interfaces do not answer NDP for it.
+        // Keep the backend from announcing the VIP in ARP. IPv6 needs no such settings: its VIP is on loopback, so
+        // other interfaces do not answer NDP for it.
         if (isV4) {
             commands.addAll(List.of(sysctl("all/arp_ignore", 1), sysctl("all/arp_announce", 2)));
         }

@@ -130,8 +130,8 @@ final class InterfacePlacement {
     }
 
     /**
-     * Finds the interface for a source address that a cloud provider routes to this host. Returns empty without
-     * --address-hook.
+     * Finds the interface for a source address that a cloud provider routes to this host. Such routing needs
+     * --address-hook, so the result is empty without that option.
      */
     private Optional<String> hookInterface(IpAddress source) {
         Optional<String> device = network.find(source).map(IfAddress::interfaceName);

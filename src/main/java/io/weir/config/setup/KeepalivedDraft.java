@@ -43,7 +43,8 @@ record KeepalivedDraft(SetupRequest request, InterfacePlacement layout, Network 
         String command = Stream.concat(vips.stream(), gateways.stream())
                 .map(entry -> entry.address().toString())
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash -c '/usr/libexec/keepalived/weir-vips ", "'\""));
-        // Without gateways there is no sync group, so the VRRP instance must track weir_ready itself.
+        // Normally the sync group tracks the weir_ready script. Without gateway addresses, there is only one VRRP
+        // instance and no sync group, so the instance must track the script itself.
         String tracked = (gateways.isEmpty() ? "        weir_ready\n" : "") + (isShared ? "        weir_vips\n" : "");
         String notify = Stream.of("master", "backup", "fault", "stop")
                 .map(state -> "    notify_" + state + " " + command + "\n")

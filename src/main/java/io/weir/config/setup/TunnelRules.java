@@ -36,9 +36,9 @@ final class TunnelRules {
         int guePort = draft.directReturn().guePort();
         for (Family outer : draft.tunnels()) {
             for (Family inner : Family.values()) {
-                // Skip tunnel types that Weir does not set up, because other software may be using them.
-                // Weir's IPv6 tunnel accepts both IP versions inside, but its IPv4 tunnels accept only the VIPs'
-                // versions.
+                // Filter only the tunnel types that Weir sets up, because other software may be using the rest. Over
+                // IPv6, Weir's tunnel carries both IP versions. Over IPv4, its tunnels carry only the IP versions of
+                // the VIPs.
                 if (outer == Family.V6 || draft.vips().stream().anyMatch(vip -> vip.family() == inner)) {
                     int protocol = inner == Family.V4 ? IPV4_IN_IP : IPV6_IN_IP;
                     commands.add(onlyFromSenders(outer, "protocol_" + protocol, "meta l4proto " + protocol));

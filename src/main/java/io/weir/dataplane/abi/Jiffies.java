@@ -3,8 +3,8 @@ package io.weir.dataplane.abi;
 import java.time.Duration;
 
 /**
- * The kernel's tick rate (HZ). The kernel does not report it, so {@link #calibrate} measures it. That relies on the
- * counter's known value at boot, INITIAL_JIFFIES in linux/jiffies.h.
+ * The kernel's tick rate (HZ). The kernel does not report it, so {@link #calibrate} measures it. The measurement relies
+ * on the jiffies counter's known value at boot, INITIAL_JIFFIES in linux/jiffies.h.
  *
  * @param hz jiffies per second
  */

@@ -21,7 +21,7 @@ public record Sizes(int maxConnections, boolean totals, int maxReplicas) {
     private static final int MIN_BUCKETS = 256;
     private static final int MIN_PORT_BUCKETS = 8192;
 
-    /** The number of flows that have room for traffic counters, in case statistics are enabled later. */
+    /** With statistics off, reserve traffic counters for this many flows, in case statistics are enabled later. */
     private static final int RESERVED_TOTALS = 65536;
 
     /** Caps the size of the session persistence map, because each entry costs 16 bytes even while it is unused. */

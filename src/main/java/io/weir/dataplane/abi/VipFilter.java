@@ -25,7 +25,10 @@ public final class VipFilter {
         return filter;
     }
 
-    /** Makes the filter match a listener's VIP. A listener without a VIP matches everything. */
+    /**
+     * Makes the filter match a listener's VIP, or every address if the listener has no VIP. A cleared bit means a
+     * match.
+     */
     public void add(Optional<IpAddress> listener) {
         if (listener.isEmpty()) {
             Arrays.fill(words, 0);

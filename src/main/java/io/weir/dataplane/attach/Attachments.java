@@ -130,7 +130,8 @@ public final class Attachments {
             replaceXdp(name, hook, onReplaced);
             replaceTc(name, hook, TcDirection.INGRESS, onReplaced);
         });
-        // Egress hooks are only a fallback for the ingress hooks, so replace them last.
+        // Replace the egress programs last. They handle only the packets that the ingress programs have left
+        // untranslated.
         hooks.forEach((name, hook) -> replaceTc(name, hook, TcDirection.EGRESS, onReplaced));
     }
 

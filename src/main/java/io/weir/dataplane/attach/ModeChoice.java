@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Chooses how to attach the data path. By default, physical NICs use native XDP, and other interfaces use TC.
  *
- * <p>TC sees the same packets as generic XDP but has more metadata, so TC is preferred. Forcing {@code :native} works
- * on a veth, but fails on a VLAN, a bridge or a macvlan.
+ * <p>Generic XDP would also work on those other interfaces, but TC sees the same packets with more metadata. Forcing
+ * {@code :native} works on a veth, but fails on a VLAN, a bridge or a macvlan.
  */
 public final class ModeChoice {
 

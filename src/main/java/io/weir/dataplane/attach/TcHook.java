@@ -45,7 +45,8 @@ public final class TcHook {
         this.pins = record.pins();
         this.record = record;
         this.owned = new OwnedInterfaces(record);
-        // If an older Weir left TC filters attached, keep using them. Adding a link would run the program twice.
+        // If an older Weir left TC filters attached, keep using them. Attaching a TCX link as well would run the
+        // program twice.
         this.kind = kind == Kind.LINK && hasFilters() ? Kind.FILTER : kind;
     }
 
@@ -56,7 +57,8 @@ public final class TcHook {
 
     /** Returns the interfaces that may have one of Weir's TC filters. */
     Set<String> filterInterfaces() {
-        // A TC filter leaves no pin in bpffs that shows where it is attached, so list all of Weir's interfaces.
+        // TC filters are not pinned in bpffs, so the pins cannot tell which interfaces have one. Return all of Weir's
+        // interfaces.
         return kind == Kind.FILTER ? owned.existing().keySet() : Set.of();
     }
 
@@ -102,7 +104,7 @@ public final class TcHook {
             }
         }
         if (kind == Kind.FILTER) {
-            // Always record that a TC filter is attached, because older Weir versions did not.
+            // Record the TC filter even if it was already attached. Older Weir versions did not record their filters.
             pins.markFilters(true);
         }
     }

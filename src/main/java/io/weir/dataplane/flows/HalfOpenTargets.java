@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Counts each target's half-open flows. A drain must wait for them, because they can carry real traffic, such as
- * one-way UDP. Not thread-safe.
+ * Counts each target's half-open flows. A drain must wait for them, because they can carry real traffic. For example, a
+ * UDP flow that gets no replies counts as half-open. Not thread-safe.
  */
 public final class HalfOpenTargets {
 
@@ -95,7 +95,8 @@ public final class HalfOpenTargets {
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);
         boolean hasHeader = stored.hasMode(FlowAbi.MODE_PROXY_V1 | FlowAbi.MODE_PROXY_V2);
-        // A failover can interrupt a PROXY protocol handshake. Without a timeout, a drain could then wait for hours.
+        // A failover during a PROXY protocol handshake can leave the flow half open for hours. HEADER_TIMEOUT keeps a
+        // drain from waiting that long.
         return (stored.state() == FlowState.PER_DATAGRAM && idle > jiffies.of(REPLY_TIMEOUT))
                 || (stored.state() == FlowState.SYN_RECEIVED && hasHeader && idle > jiffies.of(HEADER_TIMEOUT));
     }

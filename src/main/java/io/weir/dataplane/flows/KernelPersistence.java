@@ -25,8 +25,8 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * The session persistence table in the kernel. A write from Java can overwrite a concurrent one from BPF, but the
- * periodic flow scan repairs that.
+ * The session persistence table in the kernel. A write from Java can overwrite a concurrent one from BPF. The loss is
+ * temporary, because BPF periodically refreshes the entries of all open flows.
  *
  * @param clock the current time in jiffies
  */

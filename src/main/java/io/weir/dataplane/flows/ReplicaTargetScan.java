@@ -31,8 +31,8 @@ public final class ReplicaTargetScan implements AutoCloseable {
     private final TargetTable targets;
 
     /**
-     * The targets that had no replicated flows in the last scan. Peers may use targets that are not configured here, so
-     * a set of the used targets could grow without limit.
+     * The targets that had no replicated flows in the last scan. Storing the used targets instead could take unlimited
+     * memory, because peers may use targets that are not configured here.
      */
     private Optional<Set<Endpoint>> unusedTargets = Optional.empty();
 

@@ -24,7 +24,7 @@ public final class NextHopNeighbours {
 
     /**
      * A neighbour is probed again if its MAC address was last confirmed more than this many seconds ago. Keep this
-     * below the polling interval of 15 s.
+     * below the polling interval of 15 s, so that an idle neighbour is probed at every poll.
      */
     private static final int MAX_AGE_SECONDS = 12;
 

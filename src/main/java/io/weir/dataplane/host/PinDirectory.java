@@ -38,8 +38,8 @@ public record PinDirectory(Path root) {
     }
 
     /**
-     * Creates the pin directories. Fails if another user owns one. {@code links} is world-readable for the {@code
-     * weir-ready} script.
+     * Creates the pin directories. Fails if another user owns one. The subdirectory {@code links} is world-readable, so
+     * that the {@code weir-ready} script can list it.
      */
     public void prepare() {
         requireUsable();

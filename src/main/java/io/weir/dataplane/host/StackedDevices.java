@@ -38,7 +38,8 @@ public final class StackedDevices {
 
     public void prepare(Set<String> attached, boolean forwards, boolean ipv6, boolean localnet) {
         Set<Prepared> present = new HashSet<>();
-        // A stacked device may receive packets that Weir passes to the kernel, so the device needs the sysctls too.
+        // Packets that Weir passes to the kernel may reach an upper device, such as a VLAN or bridge. So that device
+        // needs the same sysctls as the interface below it.
         uppers(attached).forEach(device -> {
             Prepared desired = new Prepared(device.index(), forwards, ipv6, localnet && isVrrpDevice(device));
             if (present.add(desired) && !prepared.contains(desired)) {
@@ -73,11 +74,12 @@ public final class StackedDevices {
     }
 
     /**
-     * Whether this is one of keepalived's macvlans. On other devices, {@code route_localnet} is unsafe, because packets
-     * can bypass Weir's filter.
+     * Whether this is one of keepalived's macvlans. Only these stacked devices may get {@code route_localnet}. On
+     * others, packets for 127.0.0.0/8 could bypass Weir's filter.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
-        // keepalived's macvlans are in private mode, so all their packets pass Weir's filter.
+        // keepalived's macvlans are in private mode, so other macvlans cannot send to them directly and bypass Weir's
+        // filter.
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);
     }
 

@@ -62,8 +62,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Enables IPv6 forwarding. This affects every interface, so all their settings are saved first. Note that a
-     * forwarding interface ignores router advertisements by default.
+     * Enables IPv6 forwarding. This affects every interface, so all their settings are saved first. As a side effect,
+     * interfaces with the default {@code accept_ra} stop accepting router advertisements.
      */
     public void forwardIpv6(String interfaceName) {
         if (!Files.isDirectory(ROOT.resolve("ipv6"))) {
@@ -75,7 +75,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
             if (forwards && record.others().stream().noneMatch(other -> other.has(KIND, ALL_IPV6))) {
                 return enableWhileLocked(List.of(interfacePath));
             }
-            // Linux also requires conf/all/forwarding. Writing that sysctl overwrites every interface's setting.
+            // Linux also requires conf/all/forwarding. Writing that sysctl overwrites every interface's setting, so
+            // record the original values first.
             record.add(forwards ? inherited() : readIpv6Forwarding());
             return enableWhileLocked(List.of(ALL_IPV6, interfacePath));
         });
@@ -111,8 +112,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Restores {@code route_localnet} on one interface, or on all if none is given. Call this before detaching, or
-     * other hosts could reach 127.0.0.0/8.
+     * Restores {@code route_localnet} on one interface, or on all if none is given. Call this before detaching the BPF
+     * programs: while the sysctl is on, only they keep other hosts from reaching 127.0.0.0/8.
      */
     public void restoreLocalnet(Optional<String> interfaceName) {
         restore(entry -> interfaceName
@@ -135,8 +136,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Creates an interface with forwarding already on. Enabling it later would make the kernel drop its autoconfigured
-     * IPv6 default routes.
+     * Creates an interface with forwarding already on. Enabling forwarding later would make the kernel drop the host's
+     * autoconfigured IPv6 default routes.
      */
     static void createForwarding(String interfaceName, Runnable create) {
         HostRecord.withHostLock(() -> {

@@ -59,7 +59,7 @@ final class AccessLists {
     /**
      * Deletes the unused access lists.
      *
-     * @param isComplete false to force a scan of the BPF map
+     * @param isComplete whether {@code writtenIds} covers every list in the BPF map; if not, the map is always scanned
      */
     void retain(Set<Long> used, boolean isComplete) {
         if (writtenIds.retainAll(used) || !isComplete) {

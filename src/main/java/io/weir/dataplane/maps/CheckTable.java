@@ -16,7 +16,8 @@ import java.util.Optional;
 public record CheckTable(BpfMap checks) {
 
     /**
-     * Makes a health check reach its target the same way as client traffic. See {@code bpf/output/check.h}.
+     * Makes a health check reach its target by direct server return, as client traffic does. See {@code
+     * bpf/output/check.h}.
      *
      * @param client the source address to use if the target and the VIP differ in IP version
      */

@@ -51,7 +51,7 @@ public final class ConfigTables implements AutoCloseable {
     }
 
     /**
-     * Prepares the maps at startup. Only their owner may call this.
+     * Prepares the maps at startup. Only the process that owns the maps may call this.
      *
      * @param addFlows adds the VIPs of all existing flows to the given filter
      */

@@ -15,7 +15,10 @@ import java.util.function.IntPredicate;
  */
 final class ConnectionTable {
 
-    /** A cleanup can take tens of milliseconds, so removals are batched. */
+    /**
+     * Deleting stale counters can take tens of milliseconds, so one cleanup covers up to this many removed proxies and
+     * targets.
+     */
     private static final int REMOVALS_PER_CLEANUP = 256;
 
     private final BpfMap connections;
@@ -24,8 +27,8 @@ final class ConnectionTable {
     private final TargetTable targets;
 
     /**
-     * The number of removals since the last cleanup. Starts at 1, because a previous process may have left stale
-     * counters.
+     * The number of removals since the last cleanup. Starts at 1 so that the first cleanup is not skipped: a previous
+     * process may have left stale counters.
      */
     private int removals = 1;
 

@@ -10,8 +10,8 @@ import io.weir.linux.bpf.BpfMap;
 import java.util.Map;
 
 /**
- * The BPF map from NAT source ports to flows. Replace it only together with the flow table. See {@code
- * bpf/flow/port_index.h}.
+ * The BPF map from NAT source ports to flows. Its entries point into the flow table, so the two maps must be replaced
+ * together. See {@code bpf/flow/port_index.h}.
  */
 public final class PortIndex {
 

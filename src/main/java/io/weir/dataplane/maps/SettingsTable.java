@@ -61,8 +61,8 @@ public final class SettingsTable implements AutoCloseable {
      */
     public void initialize(Jiffies jiffies, Sizes sizes, int buckets) {
         write(Settings.HZ, jiffies.hz());
-        // If the table does not have the configured size, the configured flow limit does not suit the table. The
-        // previous limit then stays in effect.
+        // Apply the configured flow limit only if the flow table has the configured size, or has no limit yet.
+        // Otherwise keep the previous limit, because the new one is meant for a table of a different size.
         if (buckets == sizes.buckets() || maxFlows() == 0) {
             writeHighWatermark(sizes.highWatermark());
             write(Settings.MAX_FLOWS, sizes.maxConnections());
@@ -195,8 +195,8 @@ public final class SettingsTable implements AutoCloseable {
     /**
      * Writes the interface settings.
      *
-     * @param special a bit mask of the interfaces that are in a bond or strip VLAN tags
-     * @param slots the cached MAC addresses of this host
+     * @param special has bit (ifindex % 32) set for each interface that is in a bond or strips VLAN tags
+     * @param slots a cache of this host's MAC addresses, indexed by ifindex % 16
      */
     void writeLinks(int special, long[] slots) {
         write(Settings.SPECIAL_INTERFACES, special);

@@ -55,8 +55,8 @@ public final class SourceTable {
     }
 
     /**
-     * Returns a cached lookup from number to source address. Not thread-safe. Discard it after one scan, because
-     * numbers are reused.
+     * Returns a cached lookup of NAT source addresses by their index in this table. Not thread-safe. Discard it after
+     * one scan of the flows, because indices are reused.
      */
     public static IntFunction<IpAddress> reader(BpfMaps maps) {
         Map<Integer, IpAddress> cache = new HashMap<>();

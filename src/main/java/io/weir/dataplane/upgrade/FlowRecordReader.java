@@ -30,7 +30,7 @@ final class FlowRecordReader implements OldFlowReader {
     /** Recognizes an old record layout that this version can still read. Each field is written as "name:size". */
     private static final Pattern SECOND_RELEASE = Pattern.compile(
             "client:4 client_port:2 state:1 flags:1 vip:4 vip_port:2 protocol:1 family:1 address:4 port:2 target:2 seen:4"
-                    // The last byte has two names, because it was zero padding until SNI routing was added.
+                    // The last byte is "pad" (always zero) in versions before SNI routing, and "scales" in later ones.
                     + " created:4 acknowledgment:4 proxy:3 owner:1 hop:20 asked:2 answered:1 (scales|pad):1");
 
     private final MapSets.Opened source;
@@ -58,7 +58,7 @@ final class FlowRecordReader implements OldFlowReader {
         return isCurrentLayout(record) || SECOND_RELEASE.matcher(fields).matches();
     }
 
-    /** Whether the layout matches the current one, ignoring the field {@code probes}. */
+    /** Whether the layout matches the current one. It may lack the newer field {@code probes}. */
     private static boolean isCurrentLayout(Layout record) {
         List<Field> thirdRelease = new ArrayList<>(FlowAbi.Flow.LAYOUT.fields());
         // Weir's third release lacks this field. That is harmless, because an upgrade never reads the field.

@@ -64,7 +64,7 @@ final class Migration {
             MapShape.LOCAL_MACS,
             MapShape.OWN_ADDRESSES,
             MapShape.ANNOUNCEMENTS,
-            // Packets are counted by reason code, and the codes may differ between versions.
+            // Not copied: this map counts packets by reason code, and the codes may differ between versions.
             MapShape.VERDICTS,
             MapShape.SHADOW_STATE,
             MapShape.FLOW_ORDERS,
@@ -166,7 +166,8 @@ final class Migration {
                         replicas++;
                     }
                 });
-        // A peer that dies during the upgrade cannot resend its flows, so the replicas must be copied.
+        // Copy the replicas of peers' flows to the new table. We cannot rely on the peers to resend them, because a
+        // peer may die during the upgrade.
         flows.forEachReplica((flow, owner) -> batch.add(Map.entry(flow, owner)));
         batch.run();
         // Pick up any flows that this node took over from a peer during the copy.
@@ -185,7 +186,7 @@ final class Migration {
                     FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_CLAIM);
                 },
                 (_, _) -> {});
-        // If this node took a flow over during the upgrade, the flow's copy may still name the peer as owner.
+        // If this node took a flow over from a peer during the upgrade, the new table may still name the peer as owner.
         flows.forEach(flow -> {
             if (flow.state() == FlowState.ESTABLISHED && isAtOrAfter(flow.lastSeen(), since)) {
                 batch.add(flow);
@@ -248,8 +249,8 @@ final class Migration {
      * @param switchTime when the switch to the new programs began, in jiffies
      */
     void closeEnded(List<Migration> migrations, long switchTime) {
-        // If the new table was in use before the copying, some of its flows were never in the old table. Those flows
-        // would be closed by mistake.
+        // The code below closes flows that are missing from the old table. Skip it if the new table was already in use
+        // (hasCopiedMaps is false), because some live flows were then never in the old table.
         if (!hasCopiedMaps || isExpiryPaused) {
             return;
         }

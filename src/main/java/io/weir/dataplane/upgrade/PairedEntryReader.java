@@ -26,7 +26,10 @@ import java.util.function.ObjIntConsumer;
  */
 final class PairedEntryReader implements OldFlowReader {
 
-    /** Idle times below this limit may be approximate, which saves one map lookup per flow. */
+    /**
+     * If a flow's client was active within this time, the time of the last reply is not read. This saves one map lookup
+     * per busy flow.
+     */
     private static final long BUSY_SECONDS = 10;
 
     private final Map<String, BpfMap> maps;

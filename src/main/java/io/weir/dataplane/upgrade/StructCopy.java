@@ -50,7 +50,7 @@ record StructCopy(List<Range> ranges) {
     private static boolean isResized(Btf.Field old, Field field) {
         return old.struct().isEmpty()
                 && old.count() == 1
-                // The copy adds or drops bytes at the end, so only a little-endian field keeps its value.
+                // A resized field gains or loses bytes at its end, so it keeps its value only if it is little-endian.
                 && !field.bigEndian()
                 && (field.count() == 1 || field.width() == 1)
                 && ByteOrder.nativeOrder() == ByteOrder.LITTLE_ENDIAN;

@@ -61,7 +61,10 @@ import java.util.stream.Stream;
  */
 public final class Takeover implements AutoCloseable {
 
-    /** A safety margin for finding the flows created during an upgrade. The BPF clock can lag. */
+    /**
+     * The search for flows created during an upgrade reaches this far back before its start, because the BPF clock can
+     * lag.
+     */
     private static final int OVERLAP_SECONDS = 2;
 
     private static final long EVICTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -106,7 +109,7 @@ public final class Takeover implements AutoCloseable {
      * @param current the existing maps in this version's format
      * @param adopted the names of the maps to reuse
      * @param others maps left by another version or an interrupted upgrade
-     * @return the kernel's tick rate
+     * @return the kernel's tick rate (HZ), which is determined during the switch
      */
     Jiffies run(MapSets.Opened current, Set<String> adopted, List<MapSets.Opened> others) {
 
@@ -170,7 +173,10 @@ public final class Takeover implements AutoCloseable {
         return jiffies;
     }
 
-    /** Throws if the existing flows do not fit in the new table. */
+    /**
+     * Throws if the existing flows do not fit in the new table. First tries to make them fit by purging deleted and
+     * timed-out flows.
+     */
     private void requireCapacity(MapSets.Opened source) {
         int limit = sizes.maxConnections();
         if (source.isCurrentAbi() && Migration.flowCount(source) > limit) {
@@ -185,7 +191,10 @@ public final class Takeover implements AutoCloseable {
         }
     }
 
-    /** Fills the new maps. The newest source is copied in full, and then flows from older sources are merged in. */
+    /**
+     * Fills the new maps from the old sets of maps in {@code sources}. The newest set is copied in full, and then flows
+     * from older sets are merged in.
+     */
     private void copy(List<MapSets.Opened> sources, boolean isNew, Jiffies jiffies) {
         List<MapSets.Opened> olderSets = new ArrayList<>(sources);
         if (isNew && !sources.isEmpty()) {
@@ -239,8 +248,8 @@ public final class Takeover implements AutoCloseable {
                 return table.jiffies();
             }
         }
-        // Start the expiry timer, which we need to measure HZ. Use generous timeouts meanwhile, so that no flow expires
-        // early.
+        // Start the expiry timer, which we need to measure HZ. Until HZ is known, assume its highest value, so that no
+        // flow expires early.
         settings.writeTimeouts(Settings.Timeouts.DEFAULT, Jiffies.FASTEST);
         objects.startExpiry();
         Jiffies measured = Jiffies.calibrate(now(), System.nanoTime());

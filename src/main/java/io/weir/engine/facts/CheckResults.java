@@ -47,8 +47,9 @@ public record CheckResults(
     HealthStatus health(ProxyTarget target, long now) {
         Report report = reports.get(target);
         HealthStatus localResult = local.get(target);
-        // Two kinds of report override this node's own result: an operator's broadcast, and a failure that this node
-        // has not verified yet. Other reports count only if this node does not check the target.
+        // Two kinds of health report override this node's own check result: a status broadcast by an operator, and a
+        // peer's failed check that this node has not repeated yet. Other reports count only if this node does not check
+        // the target.
         if (report != null
                 && (report.fact.manual() || report.awaitsCheck || localResult == null && report.peer.isPresent())) {
             Status status = report.fact.healthy() ? Status.HEALTHY : Status.UNHEALTHY;

@@ -117,7 +117,7 @@ final class ConfigValidation {
         Map<String, String> unresolved = new LinkedHashMap<>();
         for (int i = 0; i < positions.length; i++) {
             Source source = routes.get(i).source();
-            // Refuse new routes that are still waiting for a DNS answer.
+            // Refuse a new route if its source is a host name that has not been resolved yet.
             if (positions[i] < 0
                     && source instanceof Source.Host host
                     && !observed.names().containsKey(host.name())) {

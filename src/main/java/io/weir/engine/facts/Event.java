@@ -139,7 +139,10 @@ public sealed interface Event {
      * events of the same type into one.
      */
     sealed interface Fact extends Event {
-        /** Combines two queued events into one. By default, the newer event wins. Overrides must be associative. */
+        /**
+         * Combines two queued events into one. By default, keeps only the newer event. Every implementation must be
+         * associative.
+         */
         default Fact mergeWith(Fact earlier) {
             return this;
         }

@@ -65,8 +65,8 @@ public final class Failovers {
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
         status.groups().forEach(targets -> classify(proxy.name(), groups.next(), targets, needed, replaced));
-        // A target can be replaced by a backup in one group but needed in another. Drains are not per group, so such a
-        // target stays drained.
+        // A target is drained when a backup replaces it. The drain applies to all groups of the proxy, so keep it even
+        // if another group needs the target.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::endDrain);
         replaced.stream().filter(this::isConfirmedDown).forEach(this::startDrain);
     }

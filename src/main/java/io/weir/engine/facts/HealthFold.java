@@ -33,8 +33,8 @@ final class HealthFold {
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.hasStatus(target, Status.UNKNOWN);
             Event.HealthChanged.Result result = change.orElse(null);
-            // Null means that checks have stopped, so forget the last result. Keep UNKNOWN, because a re-added target
-            // must still wait for its first check.
+            // A null result means that checks have stopped, so forget the target's status. But keep a status of
+            // UNKNOWN: if the target is re-added, it must still wait for its first check.
             if (result == null && !isUnchecked) {
                 local.remove(target);
                 localFaults.remove(target);
@@ -154,7 +154,7 @@ final class HealthFold {
 
     /** Whether the target is confirmed unhealthy. A peer's unverified report does not count. */
     private static boolean isDown(@Nullable HealthStatus health, UnhealthyOrigin origin) {
-        // If unverified reports counted, a false report would put a healthy target into slow start.
+        // A target enters slow start when it stops being down. A peer's false failure report must not cause that.
         return origin == UnhealthyOrigin.NONE && health != null && health.status() == Status.UNHEALTHY;
     }
 }

@@ -44,7 +44,7 @@ public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes>
 
     @Override
     public boolean equals(Object other) {
-        // Comparing only the checksum saves reading all list entries back from the kernel.
+        // The id is a checksum of the entries. Comparing only the id saves reading them back from the kernel.
         return other instanceof AccessList list && id == list.id;
     }
 

@@ -76,7 +76,8 @@ public final class ImageDiff {
         emit(changed(installed.targets(), image.targets()), Comparator.naturalOrder(), Write.PutTarget::new);
         emit(changed(installed.slots(), image.slots()), SLICE_ORDER, Write.PutSlots::new);
         emit(changed(installed.groups(), image.groups()), GROUP_ORDER, Write.PutGroup::new);
-        // Clear stale tables before their group is used, or connections could reach old targets.
+        // Clear a group's obsolete Maglev tables before a new listener or route uses the group. Otherwise connections
+        // could reach old targets.
         clearGroups(key -> newlyReferencedGroups.contains(key.group()));
         // Only add port flags here (see PortBits). Obsolete flags are cleared later, in removals().
         new TreeMap<>(SharedMap.mayDiffer(image.ports(), installed.ports())).forEach((port, bits) -> {

@@ -53,7 +53,8 @@ final class Downtimes {
         }
         boolean mayHaveRemovals =
                 before.desired().orElse(null) != after.desired().orElse(null) || before.observed() != after.observed();
-        // Drop the downtimes of removed targets. The condition is only there to avoid a slow search.
+        // Drop the downtimes of removed targets. The condition only avoids needless calls to unconfigured(), which is
+        // slow.
         if (mayHaveRemovals && !conditions.health().keySet().containsAll(periods.keySet())) {
             after.unconfigured(periods.keySet()).forEach(periods::remove);
         }

@@ -73,7 +73,8 @@ final class Installer {
     }
 
     /**
-     * Installs the image, continuing if an interface fails to attach or detach.
+     * Brings the data path to the state that {@code image} describes. Continues if an interface fails to attach or
+     * detach.
      *
      * @return the error for each newly failed interface
      */
@@ -88,7 +89,7 @@ final class Installer {
                     hooks.put(name, hook);
                 }
             } else if (write instanceof Write.Detach(String name)) {
-                // After a failure, stay attached in case we have to roll back.
+                // If any interface has failed, detach from no more, because a rollback would need them.
                 if (newFailures.isEmpty() && tryHook(write, name, now, newFailures)) {
                     hooks.remove(name);
                 }

@@ -55,7 +55,10 @@ final class Mailbox {
         return result;
     }
 
-    /** Queues an event. Only batches of equal size are merged, to avoid quadratic copying. */
+    /**
+     * Queues an event. Events of the same type are merged into batches. To avoid quadratic copying, two batches are
+     * merged only if they are equal in size.
+     */
     synchronized void put(Fact fact) {
         Deque<Merged> queued = facts.computeIfAbsent(fact.getClass(), _ -> new ArrayDeque<>());
         Merged latest = new Merged(fact, 1);

@@ -102,8 +102,8 @@ final class PeriodicCounts {
     }
 
     /**
-     * Counts each target's open connections. Those with an unknown proxy id count too, because changing a listener can
-     * give its proxy a new id.
+     * Counts each target's open connections. Connections with an unknown proxy id count too, because they may date from
+     * before a listener change gave their proxy a new id.
      */
     private Map<ProxyTarget, Long> connections(Collection<ProxyTarget> targets, Ids ids) {
         if (targets.isEmpty()) {

@@ -122,7 +122,8 @@ final class Reconciliation {
                 state = apply(state, fact, now);
             }
         }
-        // Changes from external events must not be sent to peers, so track changes only from here on.
+        // The changes above came from peers or from disk, and must not be sent to peers. So track changes only from
+        // here on.
         peerUpdates.reset(state.conditions());
         for (Fact fact : facts) {
             if (!(fact instanceof Event.ExternalFact)) {
@@ -305,10 +306,11 @@ final class Reconciliation {
         state = next;
     }
 
-    /** Combines the interface errors into one exception, ignoring optional interfaces. */
+    /** Combines the interface errors into one exception, ignoring interfaces that were added only for replies. */
     private Optional<DataplaneException> commandFailure(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()
-                // The egress hook also translates replies, so an interface added only for replies is optional.
+                // Ignore errors on an interface that was added only for replies, because the egress hook can translate
+                // those replies instead.
                 .filter(error -> !plan.orElseThrow().hooks().isOnlyForReplies(state, error.getKey()))
                 .map(Map.Entry::getValue)
                 .reduce((first, second) -> first + "; " + second)

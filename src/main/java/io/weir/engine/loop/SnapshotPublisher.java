@@ -101,7 +101,10 @@ final class SnapshotPublisher {
         publishNotices(before, latest, state);
     }
 
-    /** Whether service discovery has removed the target. Used to avoid reporting a removal as a recovery. */
+    /**
+     * Whether service discovery has removed the target. Peers then stop reporting its failures, which must not be
+     * mistaken for a recovery.
+     */
     private static boolean isRemoved(ProxyTarget target, Snapshot snapshot, State state) {
         return state.observed().sources().values().stream()
                         .anyMatch(listing -> listing.former().contains(target.endpoint()))
@@ -118,7 +121,7 @@ final class SnapshotPublisher {
             if (notice instanceof HealthNotice(var target, var status, String _)) {
                 HealthStatus health =
                         Objects.requireNonNull(after.conditions().health().get(target));
-                // When a failed target is removed, peers stop reporting its failure, which looks like a recovery.
+                // Skip removed targets. Peers stop reporting their failures, which would look like a recovery.
                 if (!isRemoved(target, after, state)) {
                     notices.tell(new HealthNotice(target, status, state.checks().errorText(target, health)));
                 }

@@ -41,7 +41,8 @@ final class GroupNumbers {
     private final Map<Integer, Set<@Nullable GroupKind>> successors = new TreeMap<>();
 
     /**
-     * Starts from the previous numbering. After a restart, the caller must {@link #claim} each group again to keep it.
+     * Starts from the previous numbering. After a restart, a group keeps its number only if the caller calls {@link
+     * #claim} for it again.
      *
      * @param inMaps numbers that must not be reused yet
      */
@@ -64,7 +65,10 @@ final class GroupNumbers {
         }
     }
 
-    /** Drops one reference to a group. Call this only after all {@link #claim} calls. */
+    /**
+     * Drops one reference to a group. Call this only after all {@link #claim} calls, so that a group that stays in use
+     * never drops to zero references.
+     */
     void release(GroupKind kind) {
         if (pool.addUses(of(kind), -1) == 0) {
             tables.addUses(kind, -1);
@@ -104,8 +108,8 @@ final class GroupNumbers {
     }
 
     /**
-     * Numbers the new groups and frees the unused ones. Returns the keys to delete. Call this after all claims and
-     * releases.
+     * Numbers the new groups and frees the unused ones. Returns the keys to delete. Call this after all calls to {@link
+     * #claim} and {@link #release}.
      */
     Set<GroupKey> assignIds() {
         Set<GroupKey> freedKeys = slices(unused).keySet();

@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The cached weights and tables of one target group. Compare instances with {@code ==}.
+ * The cached weights and tables of one target group. An unchanged group keeps its instance, so compare instances with
+ * {@code ==}.
  *
  * @param persistent whether the client's address alone selects the target
  * @param isUsed whether any listener or route uses the group

@@ -79,8 +79,8 @@ public record Hooks(Set<String> replies) {
     /**
      * Returns the interfaces on which the targets' replies arrive.
      *
-     * <p>Limitation: open connections are not considered. Turning off {@code :cross-family} can therefore hang
-     * connections to local targets.
+     * <p>Limitation: open connections are not considered. Turning off {@code :cross-family} can remove lo from the
+     * result, which hangs open connections to targets on this host.
      */
     private List<String> replyInterfaces(State state) {
         Set<String> names = new HashSet<>(replies);
@@ -90,8 +90,7 @@ public record Hooks(Set<String> replies) {
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // Loopback targets need a hook on lo only for translation between IPv4 and IPv6.
-        // Flows taken over from a peer never go to a loopback address.
+        // A target with a loopback address needs a hook on lo only for translation between IPv4 and IPv6.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }

@@ -65,7 +65,10 @@ final class ListenerPorts {
         });
     }
 
-    /** Returns the given targets plus those awaiting deletion. We may still take over a peer's connections to them. */
+    /**
+     * Returns the given targets plus those awaiting deletion. A peer may still have connections to the latter, and this
+     * node may take those connections over.
+     */
     private Set<Integer> withUnconfigured(Set<Integer> targets) {
         Set<Integer> all = new HashSet<>(targets);
         previousTargets.taken.stream()
@@ -118,7 +121,8 @@ final class ListenerPorts {
         int[] bits = new int[PORTS + 1];
         image.ports().forEach((port, flags) -> bits[port] = (flags & PortBits.LISTENER) == 0 ? 0 : flags);
         for (int first = 1; first < PORTS; first++) {
-            // The map lists only single ports, so ranges must be guessed. The mask shows roughly where ranges were.
+            // The BPF map lists only single ports, so ranges must be guessed. The bit mask ranges() shows which blocks
+            // of 1,024 ports overlapped a range.
             boolean inRange = (image.parameters().ranges() >>> first / PORTS_PER_BLOCK & 1) != 0;
             int last = first;
             while (inRange && bits[first] != 0 && bits[last + 1] == bits[first]) {

@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Assigns each proxy the id that identifies its routes in the BPF maps. A proxy gets a new id when its listener
- * changes, because the old and new routes briefly coexist.
+ * Assigns each proxy the id that identifies its routes in the BPF maps. When a proxy's listener changes, the old and
+ * new routes briefly coexist. The proxy then gets a new id to keep them apart.
  */
 final class ProxyNumbers {
 

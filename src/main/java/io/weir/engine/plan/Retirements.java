@@ -35,7 +35,8 @@ public record Retirements(
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
         Map<Integer, Long> since = new HashMap<>();
-        // The BPF maps do not store when the wait began. At worst, starting again delays the detaching.
+        // The BPF maps do not store when an interface began draining, so restart its timer. At worst, Weir detaches
+        // from the interface late.
         retiring.keySet().forEach(index -> since.put(index, now));
         Set<Integer> inherited = new HashSet<>();
         image.hooks().values().forEach(hook -> inherited.add(hook.interfaceIndex()));
@@ -108,8 +109,8 @@ public record Retirements(
     }
 
     /**
-     * Returns the hooks of interfaces that are waiting to be detached. An interface keeps its XDP mode if switching
-     * could fail.
+     * Returns the hooks of the interfaces that Weir is waiting to detach from. An interface keeps its current XDP mode
+     * if switching to the configured mode could fail.
      */
     Map<String, Hook> hooks(State state, Image installed) {
         XdpMode configured = state.settings().xdpMode();

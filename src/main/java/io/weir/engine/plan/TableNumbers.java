@@ -36,7 +36,7 @@ final class TableNumbers {
     private final TargetNumbers indices;
     private final long now;
 
-    /** The tables that may need to be added or freed. */
+    /** The Maglev tables that may need to be added or freed. */
     final Set<Slice> touched = new HashSet<>();
 
     /**

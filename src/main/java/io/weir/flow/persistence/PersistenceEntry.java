@@ -18,7 +18,10 @@ public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age,
     /** @param group the id of a group of proxies that share their session persistence entries */
     public record Key(int group, Cidr client) {}
 
-    /** Merges two entries for one client. The newer wins, but may inherit the longer lifetime. */
+    /**
+     * Merges two entries for one client, keeping the newer one. The result gets the longer TTL if both have the same
+     * server address, or if the newer one has no server.
+     */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry newer = other.age.compareTo(age) < 0 ? other : this;
         boolean extend =

@@ -42,7 +42,10 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
     private static final int EGRESS = 2;
     private static final int BOTH = INGRESS | EGRESS;
 
-    /** The size of the kernel's struct tcmsg. Its last field holds the filter's priority in the upper 16 bits. */
+    /**
+     * The size of the kernel's struct tcmsg. Used to locate the struct's last field, whose upper 16 bits hold the
+     * filter's priority.
+     */
     private static final int TCMSG_BYTES = 20;
 
     private static final short RTM_GETTFILTER = 46;

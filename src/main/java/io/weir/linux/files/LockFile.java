@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 /**
  * A file lock that keeps other Weir processes out.
  *
- * <p>Older versions lock a different file, so we lock both. The old file is world-readable, so we use a shared lock on
- * it, which unprivileged users cannot block.
+ * <p>Older versions lock a different file, so we lock both. Any user can take a read lock on the old file, which would
+ * block an exclusive lock. So our lock on that file is a shared one.
  */
 public final class LockFile {
 
@@ -115,7 +115,7 @@ public final class LockFile {
                         && fields[5].endsWith(inode)
                         && fields[6].equals(String.valueOf(position)))
                 .map(fields -> Long.valueOf(fields[4]))
-                // The device is not compared, so a file with the same inode number on another device also matches.
+                // Any user could fake a match, by locking a file with the same inode number on another device.
                 .filter(Trust::isTrustedProcess)
                 .findFirst();
     }

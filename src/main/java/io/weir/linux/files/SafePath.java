@@ -46,7 +46,7 @@ public final class SafePath {
             Path name = remaining.pop();
             if (name.toString().equals("..")) {
                 current = Optional.ofNullable(current.getParent()).orElse(current);
-                isShared = true; // to be safe, assume that others can write to the parent directory
+                isShared = true; // to be safe, assume that other users can write to ".."
             } else if (!name.toString().isEmpty() && !name.toString().equals(".")) {
                 Path next = current.resolve(name);
                 Optional<Entry> entry = Entry.of(next);

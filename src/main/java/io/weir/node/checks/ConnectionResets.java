@@ -90,7 +90,7 @@ public final class ConnectionResets {
             countActive(key -> resetProxies.contains(key.proxy()) && !healthy.contains(key), failed);
         }
         // Reset the connections of targets that have just failed. Repeat if a failed target gains connections while it
-        // is out of service.
+        // is out of service, as happens when this node takes over a peer's flows.
         Set<Place> due = new HashSet<>();
         failed.forEach((key, count) -> {
             Long previous = countsAtLastScan.get(key);

@@ -127,7 +127,8 @@ final class NameLookups implements AutoCloseable {
 
     /** Reports the addresses of a host name, whether they came from DNS or from the cache file. */
     private void report(NameStatus name) {
-        // Report even after a failed lookup. The engine has no other way to get addresses from the cache file.
+        // Even after a failed lookup, the name may have addresses from the cache file. Report them, because the engine
+        // has no other way to get them.
         if (!name.isUnresolved()) {
             engine.report(
                     new Event.NamesResolved(Map.of(name.host(), name.addresses()), Map.of(name.host(), name.former())));

@@ -111,7 +111,7 @@ public final class AddressHook {
         argv.add(call.argument());
         argv.addAll(job.addressTexts());
         try (ProcessReaper reaper = new ProcessReaper()) {
-            // A hook that kept running on a former master would compete with the new master for the addresses.
+            // Kill the hook if this node stops being master, or it would compete with the new master for the addresses.
             Program.Outcome outcome = Program.run(argv, Map.of(), TIMEOUT, reaper, () -> !isStillNeeded(job));
             if (outcome.exitCode().isPresent()) {
                 schedule.recordExit(Optional.of(outcome.text()).filter(_ -> !outcome.isSuccess()), nowMs());

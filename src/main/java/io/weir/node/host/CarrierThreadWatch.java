@@ -6,8 +6,8 @@ import java.time.Duration;
 import jdk.management.VirtualThreadSchedulerMXBean;
 
 /**
- * A watchdog that adds carrier threads when virtual threads stop making progress. This happens if every carrier is
- * stuck in class loading (JEP 491). With two CPUs, three health checks are enough to cause this.
+ * A watchdog that adds carrier threads when virtual threads stall. They stall if every carrier is stuck in class
+ * loading (JEP 491). With two CPUs, three health checks are enough to cause a stall.
  *
  * <p>The watchdog must not get stuck the same way, so it uses no libraries, not even for logging. Loading a library
  * class could block on the lock of a jar file.

@@ -164,7 +164,7 @@ public record FilterChecks(Optional<Firewall> firewall, List<IfAddress> addresse
         for (Protocol protocol : listen.protocols()) {
             FirewallPacket packet = sample.apply(protocol.name().toLowerCase(Locale.ROOT));
             chain = firewall.flatMap(rules -> rules.droppingChain(packet));
-            // Clients often need only one of TCP and UDP, so one open protocol is enough.
+            // Do not warn if the firewall lets either TCP or UDP through. Clients often need only one of them.
             if (chain.isEmpty()) {
                 return Optional.empty();
             }
@@ -189,8 +189,8 @@ public record FilterChecks(Optional<Firewall> firewall, List<IfAddress> addresse
 
     private String firewalldFix(FirewallPacket packet, String ports) {
         if (packet.oif().isPresent()) {
-            // This is a reply from a target, which firewalld drops as invalid. Suggest :reply-interfaces, which
-            // bypasses firewalld.
+            // This is a reply from a target. firewalld drops it because conntrack never saw the request. Suggest
+            // :reply-interfaces, which bypasses firewalld.
             return "add " + packet.iif() + " to :reply-interfaces";
         }
         String options = Stream.of(ports.split(","))

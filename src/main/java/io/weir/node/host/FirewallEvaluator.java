@@ -109,7 +109,8 @@ record FirewallEvaluator(Map<String, List<JsonNode>> rules, FirewallPacket packe
             return Optional.empty();
         }
         if (matches == FirewallMatch.MAYBE) {
-            // If the rule gives the expected outcome, it is safe to skip the rule without knowing whether it matches.
+            // The rule may or may not match. If it gives the outcome that we want to prove, only a non-match could
+            // disprove that outcome, so continue with the next rule.
             return outcome == expected ? Optional.empty() : Optional.of(Outcome.UNSURE);
         }
         return Optional.of(outcome);

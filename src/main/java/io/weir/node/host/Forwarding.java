@@ -14,8 +14,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Finds interfaces on which IP forwarding was disabled. Weir enables forwarding when it attaches to an interface,
- * because the data path cannot look up routes otherwise.
+ * Finds interfaces on which IP forwarding is off. The data path needs forwarding to look up routes. Weir enables it
+ * when attaching to an interface, but another program may disable it later.
  *
  * @param sysctls reads a file under /proc/sys/net; returns an empty string if the file does not exist
  * @param upperDevices returns the names of the virtual devices, such as macvlans, that are stacked on an interface
@@ -51,7 +51,8 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
         for (Family family : families) {
             for (String name : attached) {
                 disabledSysctl(name, family).forEach(setting -> failsReadiness.put(setting, true));
-                // Few packets pass through stacked devices such as macvlans, so these devices cause only a warning.
+                // Few packets pass through stacked devices such as macvlans. So if forwarding is off there, warn but
+                // keep the node ready.
                 upperDevices.apply(name).stream()
                         .flatMap(upper -> disabledSysctl(upper, family))
                         .forEach(setting -> failsReadiness.putIfAbsent(setting, false));

@@ -60,7 +60,8 @@ public final class HostListeners {
             if (parts.stream().noneMatch(Proxy::crossesFamilies)) {
                 return parts.stream();
             }
-            // The proxy's IPv4 VIP can be the NAT source address for clients of its IPv6 VIP.
+            // Merge the parts into one proxy with all VIPs, because an IPv4 VIP can be the NAT source address for
+            // clients of an IPv6 VIP.
             List<IpAddress> vips = new ArrayList<>();
             parts.forEach(part -> vips.addAll(part.listen().addresses()));
             Proxy first = parts.getFirst();

@@ -134,8 +134,8 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Returns the interface on which each target's replies arrive. That is "lo" for a local target that peers can also
-     * reach.
+     * Returns the interface on which each target's replies arrive. That is "lo" for a target at one of this host's
+     * non-loopback addresses.
      */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));

@@ -70,7 +70,7 @@ public final class ReadyFile implements AutoCloseable {
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {
-            // A stale file would make the host look ready too early. Even a run without proxies leaves a file.
+            // A stale file would make the host look ready too early.
             RuntimeFile.READY.of(pinPath).remove();
         }
     }

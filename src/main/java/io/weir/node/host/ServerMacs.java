@@ -27,8 +27,8 @@ public final class ServerMacs {
     private final Consumer<Map<IpAddress, List<byte[]>>> dataplane;
 
     /**
-     * The last known MAC address of each server. Failed servers are kept, because they may recover while Weir is
-     * stopped.
+     * The last known MAC address of each server. Failed servers are kept, because one may recover while the daemon is
+     * stopped and cannot add its MAC to the data path again.
      */
     private final Map<IpAddress, byte[]> knownMacs = new HashMap<>();
 

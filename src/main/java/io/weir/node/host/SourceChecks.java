@@ -160,8 +160,8 @@ record SourceChecks(
     }
 
     /**
-     * Warns if a NAT source network overlaps a local subnet. Targets there would ARP for the address instead of using
-     * the router.
+     * Warns if a NAT source network overlaps a local subnet. Targets in that subnet would ARP for the NAT source
+     * address instead of replying through the router.
      */
     private Optional<String> overlap(IpAddress address) {
         return host.networks().stream()

@@ -47,7 +47,8 @@ public final class VipFile {
             return List.of();
         }
         HostAddresses host = HostAddresses.read();
-        // Leave out the VIPs themselves (/32 or /128), so that master and backup write the same file.
+        // When choosing each VIP's interface, ignore the host's /32 and /128 addresses. They include the VIPs on the
+        // master, which must write the same file as the backup.
         host.networks().removeIf(network -> network.equals(Cidr.of(network.address())));
         return floatingIps(desired, nodes.get())
                 .flatMap(address -> host.linkOf(address).stream().map(link -> Cidr.of(address) + " " + link))

@@ -22,8 +22,9 @@ import java.util.Queue;
 final class SortedCursors implements AutoCloseable {
 
     /**
-     * Cursors per batch, chosen to fit in the CPU cache. Keep a batch above 128 KiB, so that malloc returns its memory
-     * to the kernel. {@link #sort} requires a power of two, at most 2^14.
+     * The number of cursors that are sorted together as one run, chosen to fit in the CPU cache. Keep a run above 128
+     * KiB, so that malloc uses mmap and freed memory returns to the kernel. {@link #sort} requires a power of two, at
+     * most 2^14.
      */
     private static final int RUN_SIZE = 4096;
 

@@ -58,7 +58,7 @@ public final class TrackedConnections implements Connections {
         this(flows, names, READ_AHEAD, CompletableFuture.delayedExecutor(CACHE_TTL.toSeconds(), TimeUnit.SECONDS));
     }
 
-    /** @param evictor runs each cache eviction after a delay */
+    /** @param evictor runs the task that evicts a cached list of connections, after a delay */
     TrackedConnections(TrackedFlows flows, IndexLookup names, int readAhead, Executor evictor) {
         this.flows = flows;
         this.names = names;

@@ -245,8 +245,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * This node discards a peer's flow if its proxy or target is unknown. So wait for a configuration change, then
-     * request the flows again.
+     * Waits for a configuration change, then requests the peers' flows again. Before the change, this node may have
+     * discarded flows whose proxy or target it did not know.
      */
     private void awaitConfiguration(Engine engine, ReplicationThread replication, ReplicaTargets targets)
             throws InterruptedException {
@@ -286,7 +286,8 @@ public final class ClusterService implements AutoCloseable {
         if (membership.peers().isEmpty()) {
             return Optional.empty();
         }
-        // missingConnections() runs twice on purpose: the call in between can change its result.
+        // Check missingConnections() again at the end, because the query for orphans can reveal that a peer is no
+        // longer in sync.
         return missingConnections().or(orphans::blocker).or(this::missingConnections);
     }
 

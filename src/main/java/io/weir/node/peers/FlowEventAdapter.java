@@ -26,7 +26,8 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
             case FlowEvent.Closed closed -> {
                 Duration idle = Duration.ZERO;
                 CloseFlags flags = CloseFlags.NONE;
-                // Include the idle time, so that peers can recognize a mistaken idle timeout.
+                // Weir may have reset this connection for being idle. Include the idle time, so that a peer that still
+                // sees traffic can recognize such a reset and ignore it.
                 if (raw.change() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP) {
                     idle = end.idle();
                     flags = new CloseFlags(CloseFlags.DELETED);

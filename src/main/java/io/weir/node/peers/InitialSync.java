@@ -16,10 +16,16 @@ public final class InitialSync {
 
     private static final Logger LOG = LoggerFactory.getLogger(InitialSync.class);
 
-    /** Older Weir versions do not report progress, so a long transfer from such a peer also hits this timeout. */
+    /**
+     * How long to wait for a sync that makes no progress. Older Weir versions do not report progress, so a long
+     * transfer from such a peer also hits this timeout.
+     */
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 
-    /** The longer timeout that applies while some connections have no owner. It allows for two takeover attempts. */
+    /**
+     * Replaces {@link #STALL_TIMEOUT} when peers still have to take over a dead node's connections. It allows for two
+     * takeover attempts.
+     */
     private static final Duration ORPHAN_TIMEOUT =
             Replication.LEAVE_GRACE.multipliedBy(2).plus(STALL_TIMEOUT);
 
@@ -56,7 +62,7 @@ public final class InitialSync {
         this.progress = progress;
     }
 
-    /** Extends the timeout, so that peers can take over a dead node's connections. */
+    /** Waits longer for the initial sync, to give the peers time to take over a dead node's connections. */
     void extendForOrphans() {
         timeout = ORPHAN_TIMEOUT;
     }

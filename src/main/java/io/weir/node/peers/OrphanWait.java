@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * An orphan is a connection whose node is gone. Nobody replicates orphans, so a starting node polls its peers until
- * none are left. Not thread-safe.
+ * An orphan is a connection whose node is gone. It is not replicated until another node takes it over. So a starting
+ * node polls its peers until they have taken over all orphans. Not thread-safe.
  */
 final class OrphanWait {
 

@@ -23,8 +23,8 @@ import java.util.function.UnaryOperator;
  * Adds the targets of the peers' TCP connections to this node's BPF map. Without its target, a connection would hang
  * after a failover.
  *
- * <p>Some targets cannot be added, for example if the map is nearly full. {@code weir standby} checks for missing
- * targets, but the metric {@code lb_unprotected_connections} does not.
+ * <p>Some targets cannot be added, for example if the map is nearly full. {@code weir standby} detects this, but the
+ * metric {@code lb_unprotected_connections} does not count the affected connections.
  *
  * @param withReplicas selects the targets that peers still use
  */
@@ -33,8 +33,8 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     /**
      * Tells the engine which targets the peers are using.
      *
-     * <p>A target that this node has not discovered yet looks unhealthy. So we leave out proxies that reset connections
-     * to unhealthy targets.
+     * <p>Skips proxies that reset connections to unhealthy targets. A target that this node has not discovered yet
+     * looks unhealthy, so such a proxy would reset working connections.
      */
     void onReplicasStored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();
@@ -50,7 +50,7 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     private static Map<String, List<FlowRecord>> tcpByProxy(List<FlowRecord> flows) {
         Map<String, List<FlowRecord>> byProxy = new HashMap<>();
         for (FlowRecord flow : flows) {
-            // UDP flows can move to another target, so skip them.
+            // Only TCP flows need their original target after a failover. UDP flows can move to another one.
             if (flow.protocol() == Protocol.TCP) {
                 byProxy.computeIfAbsent(flow.proxy(), _ -> new ArrayList<>()).add(flow);
             }

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A copy of the access lists on disk, used as a fallback at startup. The copy is needed if {@code :revisions} is off,
- * or if an older Weir version saved the cluster's configuration.
+ * A copy of the access lists on disk. It is a fallback at startup, when no saved cluster configuration contains the
+ * lists. That happens if {@code :revisions} is off, or if an older Weir version saved the configuration.
  */
 public record StoredClientLists(Path file) {
 

@@ -67,8 +67,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs whose traffic should go to another node, keyed by proxy number. A VRRP master omits off-link
-     * VIPs, because routers may send those to any master.
+     * Returns the VIPs whose traffic should go to another node, keyed by proxy number. If this node is master of any
+     * VRRP instance, routers may rightly send it traffic for off-link VIPs, so those VIPs are omitted.
      */
     static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =
@@ -88,7 +88,7 @@ public final class BackupTraffic {
 
     /**
      * Returns the VIPs in {@code foreign} that have had traffic since the last poll. This is an estimate, because
-     * packets are counted per target.
+     * packets are counted per target, not per VIP.
      */
     private Set<IpAddress> vipsWithTraffic(Map<Integer, IpAddress> foreign, IntPredicate isLocal) {
         Map<Place, Connections> connections = counts.connections();
@@ -101,11 +101,13 @@ public final class BackupTraffic {
                 shared.add(key.target());
             }
         });
-        // A target may also serve this node's own VIPs. Ignore such targets to avoid false alarms.
+        // Ignore targets that also serve this node's own VIPs. Their packets would be mistaken for traffic to another
+        // node's VIP.
         targets.removeAll(shared);
         Map<Integer, Long> packetsNow = new HashMap<>();
         counts.targets(targets).forEach((target, traffic) -> {
-            // Replies from a target on this host would cause false alarms, so do not count them.
+            // If a target runs on this host, its replies pass through here even when another node has the VIP. Do not
+            // count them.
             long replies = isLocal.test(target) ? 0 : traffic.reverse().packets();
             packetsNow.put(target, traffic.forward().packets() + replies);
         });

@@ -28,10 +28,11 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Finds proxies whose TCP connections all fail. Health checks can miss this, because they use a different source
- * address. Not thread-safe.
+ * Finds proxies whose TCP connections all fail. Health checks can miss this, because their source address differs from
+ * that of real traffic. Not thread-safe.
  *
- * <p>UDP is ignored, because a short UDP exchange never counts as a success.
+ * <p>UDP is ignored. Weir does not count short UDP exchanges as successful connections, so a working proxy could look
+ * broken.
  */
 public final class FailingProxies {
 
@@ -125,7 +126,7 @@ public final class FailingProxies {
      * clear the failures.
      */
     private void forgetFailuresOfLostVips(List<ProxyStatus> proxies, HostAddresses host, Instant now) {
-        // The VRRP role may be unknown, so watch the host's addresses instead.
+        // Detect a lost VIP from the host's addresses, because the VRRP role may be unknown.
         List<IpAddress> lost =
                 addresses.stream().filter(address -> !host.has(address)).toList();
         addresses = host.all();

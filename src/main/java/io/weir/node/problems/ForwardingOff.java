@@ -43,8 +43,8 @@ public final class ForwardingOff {
     }
 
     /**
-     * Returns an error if no proxy can work because IP forwarding is off. A partial failure is no reason to fail over,
-     * because the peer may have it too.
+     * Returns a reason to fail over if no proxy can work because IP forwarding is off. Returns empty if some proxies
+     * still work, because the peer may have the same problem.
      */
     public Optional<String> totalFailure() {
         return totalFailure;

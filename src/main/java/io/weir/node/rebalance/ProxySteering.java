@@ -16,7 +16,10 @@ import java.util.stream.Collectors;
 /** Steers a proxy's new connections to the targets that have fewer connections than their weight calls for. */
 record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolean isLeastConnections) {
 
-    /** How long {@link #remove} keeps trying. It may have to wait 2 s for free space in a BPF map. */
+    /**
+     * How long {@link #remove} keeps trying to restore the normal weights. Their Maglev table may have to wait 2 s for
+     * free space in a BPF map.
+     */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
 
     /**

@@ -113,7 +113,8 @@ final class Rebalance implements RunningRebalance {
         if (error.isPresent()) {
             return stop("new connections cannot be steered: " + error.get());
         }
-        // Reset at most half of the excess connections, so that the next step can correct any error.
+        // The number of excess connections is an estimate. Reset at most half of them, and count again in the next
+        // step.
         List<String> clients =
                 resetLongestIdle(Imbalance.capTotal(surplus, Math.min((int) tokens, Math.ceilDiv(remaining, 2))));
         if (!clients.isEmpty()) {

@@ -31,7 +31,7 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
         if (current.isEmpty() || !state.desired().equals(Optional.of(groups.configuration()))) {
             return Optional.of("the configuration has changed");
         }
-        // The second check covers the case where all targets fail at once.
+        // If all targets fail at once, they stay in use with temporary weights, so hasSameTargets() misses the failure.
         if (!current.get().hasSameTargets(groups)
                 || current.get().temporaryWeight().isPresent()) {
             return Optional.of("a target has failed, or was drained, added or removed");
@@ -43,7 +43,8 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
 
     /**
      * Returns a reason to stop if clients are being moved to a failing target. Looks at failed connections, because
-     * health checks may be slow or disabled. An unanswered SYN can take {@code :syn-timeout-sec} to show up.
+     * health checks may be slow or disabled. An unanswered SYN may not count as a failure until {@code
+     * :syn-timeout-sec} has passed.
      */
     private Optional<String> newFailure() {
         Map<Place, Endpoint> preferred = new HashMap<>();

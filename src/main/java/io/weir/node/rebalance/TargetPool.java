@@ -87,8 +87,8 @@ final class TargetPool {
                 .filter(i -> steering[i] > 0)
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
-        // Update the weights only if the set of targets has changed, because each update rebuilds the Maglev table.
-        // Otherwise the old weights stay correct, since the targets fill up in proportion to those weights.
+        // Each update rebuilds the Maglev table, so update only if the set of underloaded targets has changed. Until
+        // then the old weights stay correct, because each target's shortfall shrinks in proportion to its weight.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

@@ -24,8 +24,8 @@ import java.util.function.Function;
 public record NodeFile(ConfigFile content, List<String> listWarnings) {
 
     /**
-     * Reads the configuration file and the access lists that it refers to. A broken list is an error only if the node
-     * would use it.
+     * Reads the configuration file and the access lists that it refers to. A broken list is ignored if the node takes
+     * its lists from a stored configuration revision instead.
      *
      * @throws ConfigException with all errors in the file
      */

@@ -25,7 +25,8 @@ public final class ReloadForecast {
     /**
      * Predicts which edits in this file a reload would refuse. Returns an empty list if it cannot tell.
      *
-     * @param isReplacement true to find the running node by its {@code :pin-path}, false to find it by this file's name
+     * @param isReplacement true if the file will replace the configuration of the node with the same {@code :pin-path};
+     *     false if the node was started with this file
      */
     public static List<String> refusals(Path file, boolean isReplacement) {
         try {

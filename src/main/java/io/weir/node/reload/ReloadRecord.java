@@ -83,7 +83,8 @@ public final class ReloadRecord {
 
     /** Saves a copy of the configuration file, to detect later edits. */
     public void recordNodeFile(Desired content) {
-        // With :revisions, the running configuration comes from the cluster and may differ from the file.
+        // The copy is needed only with :revisions, where the running configuration comes from the cluster and may
+        // differ from the file.
         if (content.settings().revisions()) {
             write(nodeFile(file), List.of(ConfigText.compact(content)));
         }

@@ -31,7 +31,9 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
 
     private static final int MAX_ATTEMPTS = 4;
 
-    /** A reload that is refused within this time is retried. It probably collided with another reload. */
+    /**
+     * If a reload is refused within this time of starting, it probably collided with another reload, so it is retried.
+     */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -74,7 +76,10 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
         lists.warnings().forEach(LOG::warn);
     }
 
-    /** Whether the operator has edited cluster-wide settings in the file. */
+    /**
+     * Whether the operator has edited cluster-wide settings in the file. They count as edited if they match neither the
+     * previous file, the running configuration, nor the defaults.
+     */
     static boolean hasSharedEdits(Desired file, Desired previous, Desired running) {
         return Stream.of(previous, running, new Desired(List.of(), Settings.DEFAULT))
                 .noneMatch(other -> SharedText.isSame(file, other));
@@ -84,8 +89,8 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long startNanos = System.nanoTime();
             try {
-                // First save the current lists, so that a rollback can restore them. Older Weir versions did not save
-                // them.
+                // A revision from an older Weir version lacks the contents of its access lists. So first save the
+                // current lists with an empty update, or a rollback could not restore them.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

@@ -37,8 +37,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Older Weir versions wrote no state file, so this class infers target states from their Maglev tables. For example, a
- * healthy target that is missing from the tables was probably drained.
+ * Older Weir versions wrote no state file, so this class infers target states from the Maglev tables that such a
+ * version left behind. For example, a healthy target that is missing from the tables was probably drained.
  */
 record InheritedWeights(Image image, Desired desired, StoredState state, long now) {
 

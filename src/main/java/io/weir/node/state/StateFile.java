@@ -41,8 +41,8 @@ final class StateFile {
         }
 
         /**
-         * Whether this node should restore a state file with this header. Another load balancer may have left the file
-         * behind.
+         * Whether this node should restore a state file with this header. The file may belong to a different Weir
+         * instance that ran on this host.
          */
         boolean matches(List<String> header) {
             boolean isRebooted = !header.getFirst().equals(lines().getFirst());

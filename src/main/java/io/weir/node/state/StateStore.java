@@ -115,7 +115,8 @@ public final class StateStore implements AutoCloseable {
         engine.report(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.drainPeers()));
         if (!hadHealthFile) {
-            // Create the file now. If it is missing at the next start, Weir assumes an upgrade from an old version.
+            // Create the file now. Old Weir versions did not write it, so without it the next start could be mistaken
+            // for an upgrade.
             healthFile.write(state);
         }
     }

@@ -21,10 +21,11 @@ import java.util.stream.Collectors;
 /**
  * The state that a node saves for its next start. Times are in milliseconds on the engine's clock.
  *
- * @param interfaces true if attached by the operator, false if detached
+ * @param interfaces for each interface name, whether the operator attached (true) or detached (false) it
  * @param facts the target state shared with the cluster
  * @param drainPeers the peers that a drain must wait for
- * @param inherited the targets assumed to be drained after an upgrade; see {@link InheritedWeights}
+ * @param inherited the targets that appear to have been drained by an older Weir version, which saved no state; see
+ *     {@link InheritedWeights}
  */
 record StoredState(
         Map<ProxyTarget, Drain> drains,
@@ -94,7 +95,7 @@ record StoredState(
         return drains.containsKey(target) || forced.containsKey(target) || circuits.containsKey(target);
     }
 
-    /** Returns the state to send to peers. Drains that were only guessed after an upgrade are left out. */
+    /** Returns the state to send to peers. Omits drains that were only guessed from an older version's BPF maps. */
     Conditions shareable() {
         Map<ProxyTarget, Drain> confirmed = new HashMap<>(drains);
         confirmed

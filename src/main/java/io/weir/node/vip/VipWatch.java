@@ -20,7 +20,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks this host's VRRP roles by reading keepalived's notify FIFO. keepalived reports each change only once, so the
- * roles are saved across restarts. Roles that Weir only inferred are not saved, or they would later be mistaken for
+ * roles are saved across restarts.
+ *
+ * <p>Without reports, Weir guesses the roles. Guesses are not saved, because after a restart they would be mistaken for
  * reports.
  */
 public final class VipWatch implements AutoCloseable {
@@ -116,8 +118,8 @@ public final class VipWatch implements AutoCloseable {
     }
 
     /**
-     * Guesses the VRRP roles while keepalived's reports are missing. If keepalived starts before Weir, the FIFO may be
-     * unreadable for Weir, or the FIFO's directory may not exist yet.
+     * Guesses the VRRP roles while no reports arrive through keepalived's FIFO. That can happen if keepalived starts
+     * before Weir: the FIFO may be unreadable for Weir, or its directory may not exist yet.
      */
     private void infer(Path file, boolean isUnreadable) {
         synchronized (lock) {
@@ -163,7 +165,10 @@ public final class VipWatch implements AutoCloseable {
         }
     }
 
-    /** Forgets the other VRRP instances when keepalived restarts, because they may no longer be configured. */
+    /**
+     * If a VRRP instance becomes active after all have stopped, keepalived has restarted. In that case, forgets the
+     * other instances, because they may no longer be configured.
+     */
     private void forgetOthersIfRestarted(String instance, Told reported) {
         if (reported != Told.STOP && roles.values().stream().allMatch(VipRole.Stopped.class::isInstance)) {
             VipRole current = roles.get(instance);

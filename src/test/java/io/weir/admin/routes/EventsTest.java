@@ -132,7 +132,7 @@ class EventsTest {
         assertThat(fixture.get("/api/v1/events").statusCode()).isEqualTo(401);
     }
 
-    /** The EventReader is only there to wait for both health changes. */
+    /** Each health change causes a "weights" event. The test reads these only to wait for both changes. */
     @Test
     void the_list_of_recent_events_starts_with_the_newest_event() throws IOException {
         try (EventReader reader = new EventReader("?kinds=weights")) {

@@ -91,8 +91,8 @@ class ConnectionPrinterTest {
 
     @Test
     void the_connections_command_fails_if_the_node_dies_between_two_pages() throws IOException {
-        // The CLI fetches pages too quickly to stop a real node in between. So use a fake node that serves only the
-        // first page.
+        // The CLI fetches pages so quickly that the test cannot stop a real node between two pages. So use a fake node
+        // that serves only the first page.
         HttpServer firstPageOnly = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         try (AdminFixture fixture = new AdminFixture()) {
             fixture.flows.add(1_200);

@@ -113,7 +113,7 @@ class SetupSourceNetworksTest extends SetupFixture {
     }
 
     @Test
-    void joining_works_with_a_configuration_that_has_no_comments() {
+    void joining_works_without_the_comment_that_records_the_setup_options() {
         assertThat(join(invitingNodeConfig().replaceAll(";;.*", ""), "--source-address 10.9.0.2"))
                 .isZero();
         assertSourceAddress("10.9.0.2");

@@ -152,7 +152,7 @@ class KeyFileFormatsTest {
                 .isEqualTo(Keyring.parse("", KEYRING_KEY).ids());
     }
 
-    /** Returns an error message for each missing or unusable file. The cache only makes the test faster. */
+    /** Returns an error message for each missing or unusable file. INTERNED_CONFIGS only makes the test faster. */
     private static List<String> missingOnHost(Path config) {
         return SERVICES.missingOnHost(
                 INTERNED_CONFIGS.computeIfAbsent(SERVICES.load(config).desired(), desired -> desired));

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class DrainCountsTest extends FactExchangeFixture {
 
     @Test
-    void a_drain_ignores_peers_that_opted_out() {
+    void a_drain_does_not_wait_for_peers_that_have_drain_sharing_turned_off() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         assertThat(updates.participants).containsExactly(PEER);
 

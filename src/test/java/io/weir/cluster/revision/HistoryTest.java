@@ -85,7 +85,7 @@ class HistoryTest {
      * can create different revisions from the same file.
      */
     @Test
-    void embedding_the_access_lists_does_not_cause_a_conflict() {
+    void initial_revisions_with_and_without_embedded_access_lists_do_not_conflict() {
         for (String file : List.of("text\n", "text")) {
             for (long time : List.of(1L, 9L)) {
                 Header withoutList = revision(Optional.empty(), time, file);

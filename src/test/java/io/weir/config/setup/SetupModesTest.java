@@ -62,7 +62,7 @@ class SetupModesTest extends SetupNetworkFixture {
     }
 
     @Test
-    void setup_demands_a_source_address_if_backends_use_another_interface() {
+    void setup_demands_a_source_address_if_the_vip_and_backends_are_on_different_interfaces() {
         // "Two-arm" means that the VIP and the backend are on different interfaces, here eth0 and eth1.
         assertThatThrownBy(() -> Setup.of(fullNatPair("10.0.0.1:8443"), new FakeNetwork()))
                 .hasMessageEndingWith("with --source-address");

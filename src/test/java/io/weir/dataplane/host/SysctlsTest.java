@@ -19,7 +19,7 @@ class SysctlsTest {
     private Path hostMount;
 
     @Test
-    void a_mounted_sysctl_directory_overrides_the_default() {
+    void sysctls_use_the_directory_mounted_from_the_host_if_it_exists() {
         assertThat(Sysctls.root(hostMount)).isEqualTo(hostMount);
         assertThat(Sysctls.root(hostMount.resolve("absent"))).isEqualTo(DEFAULT_ROOT);
     }

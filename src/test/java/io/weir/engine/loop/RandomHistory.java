@@ -313,7 +313,8 @@ final class RandomHistory {
 
     /** Normalizes the protocol to TCP, so that a listener keeps its identity when it switches between TCP and UDP. */
     private static ServiceKey ignoringProtocol(ServiceKey key) {
-        // During the switch, the old TCP listener may briefly use the UDP listener's routes, which is harmless.
+        // While a listener changes from TCP to UDP, the old listener may briefly use the new one's routes. This is
+        // harmless.
         return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), 0, Protocol.TCP);
     }
 

@@ -72,7 +72,7 @@ class HookScheduleTest {
         assertThat(runUntil(116)).containsExactly("status 105", "take 105", "status 106", "status 116");
     }
 
-    /** In this test, "take 7" means an attempt to move the addresses at second 7. */
+    /** In this test, "take 7" means an attempt at second 7 to move the cloud IP addresses to this node. */
     @Test
     void a_failed_move_of_the_addresses_is_retried_with_backoff() {
         isApiUp = false;

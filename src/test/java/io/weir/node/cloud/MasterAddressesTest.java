@@ -60,14 +60,14 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_node_with_mixed_vrrp_roles_claims_only_local_vips() {
+    void a_node_that_is_master_of_only_some_vrrp_instances_claims_only_local_vips() {
         isVrrpRunning = true;
         roles = Map.of("one", new Master(1), "other", new Backup(1));
         assertThat(claimedAddresses(FIFO_SETTING)).containsExactly(ASSIGNED_VIP);
     }
 
     @Test
-    void a_node_claims_only_local_vips_if_its_role_is_unknown() {
+    void a_node_with_an_unknown_vrrp_role_claims_only_the_vips_on_its_interfaces() {
         assertThat(claimedAddresses(":cluster {:enabled true}")).containsExactly(ASSIGNED_VIP);
         isVrrpRunning = true;
         assertThat(claimedAddresses("")).containsExactly(ASSIGNED_VIP);

@@ -137,7 +137,10 @@ class ConnectionPagesTest {
         });
     }
 
-    /** Returns a random endpoint made of -1, 0 and 1, to catch signed comparisons. */
+    /**
+     * Returns a random endpoint. Its port and each word of its address are -1, 0 or 1, to catch comparisons that are
+     * wrongly signed.
+     */
     private static Flow.Peer randomPeer(RandomGenerator random, boolean isV6) {
         IpAddress address = isV6
                 ? new IpAddress(IpAddress.Family.V6, random.nextLong(-1, 2), random.nextLong(-1, 2))

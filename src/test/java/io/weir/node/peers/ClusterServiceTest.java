@@ -65,7 +65,7 @@ class ClusterServiceTest {
     /** Until the seed node answers, the joining node must not become ready, and its sync command must not succeed. */
     @Test
     void a_joining_node_waits_for_a_slow_seed_node() {
-        // Simulate a slow seed: open lb-2's port now, but start the node later.
+        // lb-1 joins the cluster through lb-2. To make lb-2 slow to answer, open its port now but start it later.
         try (Engine engine = engine();
                 ClusterService joining = node(1, "lb-1");
                 ClusterService slow = node(2, "lb-2")) {

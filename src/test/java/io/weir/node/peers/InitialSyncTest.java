@@ -78,7 +78,7 @@ class InitialSyncTest {
     }
 
     @Test
-    void an_extended_sync_times_out_after_90_seconds() {
+    void waiting_for_the_takeover_of_orphaned_flows_times_out_after_90_seconds() {
         InitialSync sync =
                 new InitialSync(false, () -> nowNanos, Optional::empty, () -> Optional.of("orphans"), () -> 0);
         assertThat(sync.blocker()).isPresent();

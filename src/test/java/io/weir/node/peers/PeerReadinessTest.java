@@ -25,7 +25,7 @@ class PeerReadinessTest {
     }
 
     @Test
-    void a_peer_with_orphaned_connections_is_detected() {
+    void a_node_detects_which_peer_still_has_replicas_from_a_failed_node() {
         ReplicationStatus.Peer inSync = new ReplicationStatus.Peer(true, true, true, 0, 0, 0, 0, 0, 0, 0, 0, 0);
         ReplicationStatus flows = new ReplicationStatus(
                 Map.of(TWO, inSync, THREE, inSync), true, 0, 0, 9, 0, Duration.ZERO, Duration.ZERO, 0, 0);

@@ -88,13 +88,14 @@ class BackupTrafficTest {
     }
 
     @Test
-    void a_vrrp_master_does_not_warn_about_routed_VIPs() {
-        // Simulate traffic to one on-link VIP and one routed VIP. This node holds neither.
+    void a_vrrp_master_warns_about_an_on_link_vip_but_not_a_routed_one() {
+        // Simulate traffic to one on-link VIP and one routed VIP. This node is master of one VRRP instance, but neither
+        // VIP is assigned to it.
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         reportedVipsAt(10);
         counts.putConnections(0, TARGET_INDEX, 1, 0);
         counts.putConnections(1, TARGET_INDEX, 1, 0);
-        // A route may point to this node on purpose, so the routed VIP causes no warning.
+        // Only the on-link VIP is reported. Traffic to the routed VIP may have been routed to this node on purpose.
         assertThat(reportedVipsAt(11)).containsExactly(VIP);
     }
 }

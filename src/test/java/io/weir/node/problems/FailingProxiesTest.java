@@ -75,7 +75,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void one_success_suppresses_the_alert_for_30_seconds() {
+    void one_successful_connection_suppresses_the_failure_alert_for_30_seconds() {
         problemsAt(0);
         recordFailures(3, Failure.REFUSED, 1);
         counts.putConnections(WEB + 1, 1, 1, 0);
@@ -179,7 +179,7 @@ class FailingProxiesTest {
         recordFailures(3, Failure.UNANSWERED, 4);
         assertThat(problemsAt(35)).isEmpty();
         recordFailures(
-                3, Failure.REFUSED, 36); // the grace period is over
+                3, Failure.REFUSED, 36); // failures count again this long after the failover
         assertThat(problemsAt(37)).hasSize(1);
     }
 
@@ -214,8 +214,8 @@ class FailingProxiesTest {
     }
 
     /**
-     * A successful connection should clear the alert. With this many targets, Weir takes 8 seconds to notice the
-     * success.
+     * A successful connection should clear the alert about a failing proxy. With 16,000 targets, Weir reads the
+     * counters only every 8 seconds, so the alert lasts that long.
      */
     @Test
     void connection_counters_are_read_less_often_if_there_are_many_targets() {

@@ -93,15 +93,15 @@ class MissingVipsTest {
 
     /** The node is master of one VRRP instance and backup of another, so it is not expected to hold every VIP. */
     @Test
-    void a_node_with_mixed_roles_reports_only_lost_VIPs() {
+    void a_node_that_is_both_master_and_backup_reports_a_missing_VIP_only_if_it_had_the_VIP_before() {
         Map<String, VipRole> roles = Map.of("a", MASTER, "b", BACKUP);
         assertThat(poll(WITH_VRRP, roles, host(ROUTED_VIP))).isEmpty();
         assertThat(poll(WITH_VRRP, roles, host())).containsExactly(ROUTED_VIP + " unready");
     }
 
     /**
-     * {@code Master(3)} simulates a VRRP transition during the restart. The VIP may then have been removed on purpose,
-     * so the node stays ready.
+     * A lost VIP normally makes the node unready. But if the VRRP role changed during the restart, the VIP may have
+     * been removed on purpose, so the node stays ready. {@code Master(3)} simulates that with a newer timestamp.
      */
     @Test
     void a_VIP_that_disappears_while_weir_restarts_is_reported_as_lost() {

@@ -46,7 +46,7 @@ class ReloadForecastTest {
 
     @Test
     @Tag("kernel") // needs root, to write to /run/weir
-    void the_forecast_ignores_unrelated_config_files() throws IOException {
+    void no_reload_errors_are_predicted_for_a_file_that_the_node_does_not_use() throws IOException {
         Path pins = directory.resolve("pins");
         String text = "{:proxies [] :settings {:pin-path \"" + pins + "\" :max-connections 1000}}";
         Desired initialConfig = ConfigFile.parse(text, "");

@@ -41,7 +41,7 @@ final class Flow {
     State state;
     int flags;
     int acknowledgment;
-    /** True if we saw a reply that may be spoofed. */
+    /** True if a reply arrived on an unexpected interface, and so may be spoofed. */
     boolean unproven;
     /** Whether the client also has a direct connection to the target, bypassing Weir, from the same port. */
     boolean hasDirectConnection;

@@ -64,8 +64,8 @@ final class FlowSetupModel {
                 && !packet.isLaterFragment
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payloadLength(packet) != 0) {
-            // The target sent data instead of a SYN-ACK, so the client must already be connected to it directly. Unlike
-            // this model, the BPF code treats an empty ACK the same way.
+            // The target sent data instead of a SYN-ACK. So the client must already have a connection to it from this
+            // port, bypassing Weir. The BPF code also concludes this from an empty ACK, but this model does not.
             halfOpen.hasDirectConnection = true;
             return null;
         }

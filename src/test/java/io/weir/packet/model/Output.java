@@ -35,11 +35,12 @@ final class Output {
     }
 
     /**
-     * Whether a peer will translate this reply for us. The model skips the real code's VIP check, because the test host
-     * never has the VIP.
+     * Whether a peer will translate this reply for us. The BPF program also requires that this host does not have the
+     * VIP. That is always true in these tests, so the model does not check it.
      */
     static boolean isLeftToPeer(Hook hook, ParsedPacket packet, Flow flow) {
-        // If a server on this host replies through a gateway, assume that the gateway is the peer that owns the flow.
+        // A server on this host is replying through a gateway. The real code then assumes that the gateway is the peer
+        // that owns the flow.
         return hook == Hook.EGRESS
                 && flow.state == State.SHADOWED
                 && packet.source.equals(Role.LOCAL_TARGET.address(packet.family))

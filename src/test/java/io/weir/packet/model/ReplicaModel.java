@@ -81,10 +81,11 @@ final class ReplicaModel {
 
     private boolean peerWins(Flow local, Flow flow, FlowRecord reported) {
         if (!local.replyKey().equals(flow.replyKey())) {
-            // Different targets mean different connections, so the newer flow wins.
+            // Our flow and the peer's have different targets, so they are different connections. Keep the newer.
             return state.now - local.created >= ageJiffies(reported);
         }
-        // Both flows are the same connection, which belongs to the node that saw the latest packet.
+        // The local flow and the peer's flow are the same connection. It belongs to the node that saw the latest
+        // packet.
         long idleJiffies = state.now - local.lastSeen;
         return idleJiffies >= reported.idle().toSeconds() * Setup.HZ && idleJiffies >= 2L * Setup.HZ;
     }

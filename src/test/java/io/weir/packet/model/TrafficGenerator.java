@@ -87,7 +87,8 @@ final class TrafficGenerator {
     /** Returns a random flow age. Avoids exactly 1 s, a threshold at which the kernel and the model could disagree. */
     private int ageMillis() {
         int seconds = random.nextInt(20);
-        // A target's RST is a failure only in a flow's first second, and the kernel's clock runs ahead of the model's.
+        // Avoid an age of 1 s, after which a target's RST no longer counts as a failure. The kernel's clock runs ahead
+        // of the model's, so the two could disagree at that age.
         return (seconds == 1 ? 20 : seconds) * 1000;
     }
 

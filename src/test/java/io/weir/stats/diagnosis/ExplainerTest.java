@@ -166,7 +166,7 @@ class ExplainerTest {
 
     /** Per-datagram UDP flows are not replicated, so failover does not apply to them. */
     @Test
-    void the_failover_note_requires_full_nat_and_a_BGP_cluster() {
+    void explain_mentions_failover_only_for_full_nat_in_a_BGP_cluster() {
         assertThat(new Node(FULL_NAT, CLUSTER + ROUTED).explain("failover", TCP))
                 .isEmpty();
         assertThat(new Node(FULL_NAT, BGP + ROUTED).explain("failover", TCP)).isEmpty();
@@ -199,7 +199,7 @@ class ExplainerTest {
     }
 
     @Test
-    void explain_mentions_fragmentation_only_where_it_applies() {
+    void explain_mentions_fragmentation_only_for_ipv4_udp_in_full_nat_or_dsr() {
         Node node = new Node(FULL_NAT, "");
         assertThat(node.explain("size", UDP)).singleElement().asString().endsWith("is fragmented");
         assertThat(new Node(":mode :dsr :encapsulation :ipip", "").explain("size", UDP))
