@@ -49,7 +49,7 @@ class ExposedTargetsTest {
                                 + " enables IP forwarding: set :protect-targets true, or use the firewall rules in /usr/share/doc/weir/docs/firewall.md");
         assertThat(warning(EMPTY_RULESET, "eth0", "eth1", "10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4", "fd00::1"))
                 .hasValueSatisfying(
-                        text -> assertThat(text).contains("of 10.0.0.1, 10.0.0.2, 10.0.0.3 and 2 more past"));
+                        text -> assertThat(text).contains("of 10.0.0.1, 10.0.0.2, 10.0.0.3 and 2 more directly"));
     }
 
     @Test

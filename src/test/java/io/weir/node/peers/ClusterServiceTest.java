@@ -58,7 +58,7 @@ class ClusterServiceTest {
                     .singleElement()
                     .satisfies(reason -> assertThat(reason)
                             .hasValueSatisfying(text ->
-                                    assertThat(text).contains("takes no part", subnetPrefix, "has this node's name")));
+                                    assertThat(text).contains("takes no part", subnetPrefix, "has the same name as this node")));
         }
     }
 
