@@ -17,7 +17,9 @@
  * tries succeed 70% of the time.
  */
 #define OTHER_SLOTS 128
-/* If the Maglev slots yield no usable target, Weir tries up to this many of the group's targets one by one. */
+/*
+ * If none of the Maglev slots tried has a usable target, Weir tries up to this many entries of the group's target list.
+ */
 #define OTHER_MEMBERS 16
 
 #define NO_TARGET -1

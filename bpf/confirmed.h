@@ -28,14 +28,14 @@ static __always_inline enum flow_state confirmed_change(const struct scratch *sc
 }
 
 /*
- * Whether to leave the packet to TC. Weir checks a packet's VLAN before changing a flow's state, but some NICs hide the
- * VLAN tag from XDP.
+ * Whether to leave the packet to TC. If a packet may change its flow's state, Weir must verify which VLAN it came from.
+ * XDP cannot do that on NICs that strip the VLAN tag.
  */
 static __always_inline bool must_defer_for_vlan(const struct scratch *scratch)
 {
 	/*
-	 * The VLAN tag is needed to identify the packet's interface. Only a packet from the expected interface may
-	 * change the flow's state.
+	 * Only a packet from the expected interface may change a flow's state. If the VLAN tag may be hidden, XDP
+	 * cannot tell the interface, so TC must handle such packets.
 	 */
 	return (state_of(scratch->word) != FLOW_ESTABLISHED || scratch->packet.tcp_flags & TCP_SYN_FIN_RST) &&
 	       hook_may_miss_vlan(&scratch->packet);
@@ -47,14 +47,17 @@ static __always_inline void wake_if_silent(const struct scratch *scratch, const 
 		confirmed_change(scratch, ON_ACTIVE, 0);
 }
 
-/* Records that a flow is active. If traffic continues a second after an RST, the flow no longer counts as reset. */
+/*
+ * Records that a flow is active. A packet that arrives at least one second after an RST also clears the flow's
+ * FLOW_RESET flag.
+ */
 static __always_inline void track_data(const struct scratch *scratch, struct flow *flow,
 				       const struct settings *settings)
 {
 	if (flow->flags & FLOW_PROMOTED) {
 		/*
-		 * FLOW_PROMOTED protects the flow from being reset as idle, so update the timestamp before clearing the
-		 * flag.
+		 * Update the timestamp before ON_FIRST_PACKET clears FLOW_PROMOTED. Without that flag, a flow with an
+		 * old timestamp could be reset as idle.
 		 */
 		flow->seen = jiffies();
 		confirmed_change(scratch, ON_FIRST_PACKET, 0);
@@ -116,8 +119,8 @@ static __always_inline bool needs_new_selection(const struct flow *flow, const s
 	const struct settings *settings = settings_find();
 
 	/*
-	 * Sending a reconnecting client to its previous target would bypass features such as retries, round robin and
-	 * connection limits.
+	 * Select a target again if the listener uses features such as retries, round robin or connection limits.
+	 * Sending a reconnecting client to its previous target would bypass them.
 	 */
 	return flow->flags & FLOW_RESET && service && (service->retries || is_pooled(service, settings));
 }
@@ -149,7 +152,7 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	/* This is not a new connection: Weir has only retransmitted its own SYN to the target. */
+	/* A SYN that Weir generated for SNI routing is only a retransmission here, and opens no new connection. */
 	if (hook_made_syn())
 		return STEP_TRANSLATE;
 	service = listener_find(&scratch->packet);
@@ -218,8 +221,8 @@ static __always_inline bool yields_to_own_server(hook_context *context, struct s
 	    !is_for_own_server(context, &scratch->packet))
 		return false;
 	/*
-	 * A SYN starts a new connection, so end the old flow. For other packets, let the flow go idle, so that the peer
-	 * that forwarded them can take it over.
+	 * A SYN starts a new connection, so end the old flow. Any other packet means that a peer now forwards this
+	 * connection. Let our flow go idle, so that the peer can become its owner.
 	 */
 	if (opens)
 		confirmed_change(scratch, ON_END, 0);
@@ -263,8 +266,10 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 }
 
 /*
- * Whether a reply belongs to a new connection that reuses this flow's addresses and ports. The new SYN may be forged,
- * so data packets still belong to the old flow until the target closes that flow.
+ * Whether a reply belongs to a new connection that reuses this flow's addresses and ports.
+ *
+ * A client's new SYN does not end the old flow, because the SYN may be forged. So replies with data belong to the old
+ * flow until the target closes it.
  */
 static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch, const struct flow *flow)
 {
@@ -287,7 +292,10 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 {
 	if (!(scratch->packet.tcp_flags & TCP_ACK))
 		return STEP_TRANSLATE;
-	/* If the client has reconnected directly to the target, end the old flow so that replies are not translated. */
+	/*
+	 * The client may have reconnected to the target's own address, bypassing the VIP. If so, end the old flow, so
+	 * that the replies are not translated.
+	 */
 	if (is_direct_reply(context, &scratch->packet)) {
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
@@ -320,8 +328,9 @@ __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 		return refuse(scratch, REASON_HEADER_PENDING);
 	}
 	/*
-	 * After an unexpected SYN-ACK, Weir blocks the client by setting FLOW_RESET. That SYN-ACK may have been just a
-	 * late duplicate, so later replies lift the block.
+	 * An unexpected SYN-ACK suggests that the target has lost the connection, so the code above blocks the client
+	 * with FLOW_RESET. But the SYN-ACK may have been just a late duplicate, so a normal reply from the target lifts
+	 * the block.
 	 */
 	if (!(flow->flags & FLOW_RESET) || packet->tcp_flags & TCP_RST)
 		return STEP_TRACK_CONFIRMED_REPLY;

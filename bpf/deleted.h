@@ -26,7 +26,10 @@
 #include "mode/mode.h"
 #include "output/next_hop.h"
 
-/* How long a deleted flow still matches replies. Later replies may belong to a new connection from the same port. */
+/*
+ * How long replies are still attributed to a deleted flow. Later replies may belong to a new connection from the same
+ * port.
+ */
 #define DELETED_REPLY_SECONDS 20
 
 /* Whether a reply that matches a deleted flow may actually belong to a newer connection from the same port. */
@@ -37,8 +40,8 @@ static __always_inline bool is_unrelated_reply(hook_context *context, struct pac
 		return true;
 	/*
 	 * At the egress hook, the reply comes from a target on this host. It may belong to a connection that another
-	 * node forwarded, so leave it alone. Even if it belongs to the deleted flow, this hook cannot answer with an
-	 * RST.
+	 * node forwarded, so treat it as unrelated. A wrong guess costs little, because this hook could not answer the
+	 * target with an RST anyway.
 	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;

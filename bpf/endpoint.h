@@ -6,8 +6,8 @@
  * failover, so it reacts by taking the flow over. But if the flow's server or client runs on this host, the packets
  * pass through here all the time. They must not cause a takeover while the peer still has the VIP.
  *
- * Even without a takeover, this host may have to apply NAT to its local server's replies, while the peer translates the
- * requests.
+ * A local server's replies may bypass the peer on their way to the client. This host must then apply NAT to them, even
+ * without a takeover.
  *
  * To find out whether the VIP has moved to this host, this code asks the kernel's routing table. A BPF map could be out
  * of date, because the VIP can move while the Weir process is not running.
@@ -25,8 +25,8 @@ __noinline bool is_from_own_address(struct packet *packet)
 }
 
 /*
- * Detects a full-NAT reply that a server on this host is sending. Leave the reply unchanged: it goes to the node that
- * holds the NAT source address, which will translate it.
+ * Whether the packet is a full-NAT reply from a server on this host. The caller must not translate such a reply,
+ * because the node that holds the NAT source address will do so.
  *
  * Fill in scratch->rewrite before the call.
  */
@@ -53,8 +53,8 @@ __noinline bool leaves_by_gateway(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether the flow's listener is configured for full NAT. The flow itself may still use plain NAT; see
- * translates_source().
+ * Whether the flow's listener is configured for full NAT. The flow itself may still use plain NAT if its target is on
+ * this host; see translates_source().
  */
 __noinline bool has_full_nat_listener(struct flow_entry *entry)
 {
@@ -66,8 +66,8 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether a local server's reply will be translated later on its path, and so must leave unchanged. In plain NAT, we
- * assume that this host's gateway is the peer that holds the VIP, and that this peer translates the reply.
+ * Whether a local server's reply must be sent unchanged, because it will be translated later on its path. In plain NAT,
+ * we assume that this host's gateway is the peer that holds the VIP and translates the reply.
  *
  * "scratch" must hold the reply's flow and rewrite.
  */
@@ -76,8 +76,8 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 	struct packet *packet = &scratch->packet;
 
 	/*
-	 * Do not leave the translation to a peer if the listener uses full NAT. Its servers may use any gateway, so the
-	 * peer may never see their replies.
+	 * A full NAT listener can also have plain NAT flows. Translate their replies here: such a listener's servers
+	 * may use any gateway, so the replies may never reach the peer.
 	 */
 	return is_own_full_nat_reply(scratch) ||
 	       (hook_is_egress(packet) && scratch->entry.flow.state == FLOW_SHADOWED && is_from_own_address(packet) &&
@@ -87,10 +87,11 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 
 /*
  * In direct server return, Weir can run on the backends themselves. Returns true if the packet must stay on
- * this backend:
+ * this backend, for either of two reasons:
  *
- * - A local client sent it from the VIP. Every backend has that address, so no reply would come back.
- * - Another backend sent it, so it has already been balanced.
+ * - A local client used the VIP as its source address. Any other backend has the VIP too, and would send the
+ *   reply to itself.
+ * - Another backend sent the packet, so it has already been balanced.
  */
 static __always_inline bool is_for_own_server_inline(hook_context *context, const struct packet *packet)
 {
@@ -104,8 +105,8 @@ static __always_inline bool is_for_own_server_inline(hook_context *context, cons
 	if (settings_find()->no_server_macs)
 		return false;
 	/*
-	 * Every backend has the VIP, so it normally sends no packets for the VIP onto the network. If this packet has a
-	 * backend's source MAC, Weir on that backend must have forwarded it.
+	 * A DSR backend has the VIP as a local address, so its own packets to the VIP never reach the network. If this
+	 * packet has a backend's source MAC, that backend must also run Weir, and has already balanced the packet.
 	 */
 	__builtin_memcpy(key.vip, packet->key.destination, sizeof(key.vip));
 	__builtin_memcpy(key.mac, ethernet->h_source, sizeof(key.mac));
@@ -119,8 +120,8 @@ __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 }
 
 /*
- * In direct server return, this host can also be a backend. Returns true if the packet should skip load balancing and
- * be delivered locally.
+ * In direct server return, this host can also be a backend. Returns true if the packet is meant for that local backend,
+ * and so must skip load balancing.
  */
 static __always_inline bool bypasses_listener(hook_context *context, struct packet *packet,
 					      const struct service *service)

@@ -143,8 +143,8 @@ __noinline bool assign_unless_in_conflict(struct scratch *scratch, __u32 index)
 }
 
 /*
- * Predicts which target a new flow gets if its first choice causes a conflict. Two flows conflict if their replies
- * would look the same.
+ * Predicts which target a new flow gets instead, if using the selected target would conflict with an existing flow. Two
+ * flows conflict if their replies would look the same.
  */
 __noinline enum reason explain_conflict(struct scratch *scratch)
 {

@@ -12,8 +12,8 @@
 /*
  * How often the slow path refreshes a flow record in :per-datagram mode.
  *
- * The client may still have an ordinary flow from before the mode was enabled. The refresh also ends that old flow. In
- * plain NAT, replies could otherwise keep it alive.
+ * The refresh also ends any ordinary flow that the client still has from before the mode was enabled. In plain NAT,
+ * that flow might otherwise never expire, because the target's replies keep matching it.
  */
 #define RENEWALS_PER_SECOND 4
 
@@ -171,8 +171,8 @@ __noinline int forward_datagram(hook_context *context, __u32 family)
 	    bypasses_listener(context, packet, service))
 		return SLOW_PATH;
 	/*
-	 * The client may still have a flow from before :per-datagram was enabled. Looking for that flow would cost
-	 * cache misses, so the fast path ignores it.
+	 * Balance the datagram even if the client still has a flow from before :per-datagram was enabled. Looking for
+	 * such a flow would cost cache misses.
 	 */
 	return send_datagram(context, packet, scratch, service, settings);
 }

@@ -26,7 +26,8 @@ enum fast_result {
 /*
  * Whether the packet can use its cached next hop. For a reply, copies the hop to *to_client.
  *
- * UDP requests get false once a second, so that the slow path rechecks their target.
+ * For a client's UDP packets, returns false once a second, so that the slow path checks whether the flow can keep its
+ * target.
  */
 static __always_inline bool has_cached_hop(union hop_words *to_client, const struct found_flow *found,
 					   const struct target_counters *counters, enum direction direction,
@@ -41,7 +42,7 @@ static __always_inline bool has_cached_hop(union hop_words *to_client, const str
 	return target_hop_is_fresh(counters, settings, now);
 }
 
-/* Whether a multi-buffer packet is complete, and the outgoing interface supports such packets. */
+/* Whether a multi-buffer packet is not truncated, and the outgoing interface supports such packets. */
 __noinline bool can_send_multi_buffer(hook_context *context, __u32 bytes, __u32 interface)
 {
 	return ETH_HLEN + bytes <= hook_length(context) && interface_has(interface, LINK_SCATTERED);
@@ -182,15 +183,16 @@ static __always_inline __s64 translate_in_place(struct packet *packet, void *fra
  * Whether the flow record is still valid after a lock-free read.
  *
  * The caller must compute "digest" from the fields that it has read. This data dependency makes the CPU finish those
- * reads before the check. This function adds the target, mode and tunnel fields itself.
+ * reads before the check. The digest may omit the target, mode and tunnel fields, which this function covers.
  */
 static __always_inline bool found_is_unchanged(const struct found_flow *found, __u64 digest)
 {
 	const struct flow *flow = found->flow;
 
 	/*
-	 * The caller's reads of these fields must complete before the check below. The digest makes the check wait for
-	 * these repeated reads. That is enough, because a CPU never reorders two reads of one address.
+	 * The caller has read these fields, and its reads must complete before flow_is_unchanged() runs. So read the
+	 * fields again and add them to "digest", which that function waits for. The caller's reads complete even
+	 * earlier, because a CPU never reorders two reads of one address.
 	 */
 	if (!is_x86())
 		digest += READ_ONCE(flow->target) + READ_ONCE(flow->mode) + READ_ONCE(flow->tunnel.family) +

@@ -18,8 +18,8 @@ struct unlocked_read {
 };
 
 /*
- * Starts a lock-free read. Returns false if the record has changed since the lookup, or if the flow's handshake needs
- * the slow path.
+ * Starts a lock-free read of the flow with this id. Returns false if the flow has changed since the caller looked it
+ * up, or if its handshake needs the slow path.
  */
 static __always_inline bool begin_read(struct unlocked_read *read, __u32 id, __u64 word,
 				       const struct settings *settings)
@@ -162,8 +162,8 @@ static __always_inline bool has_capacity_for(const struct flow *flow, const stru
 }
 
 /*
- * Advances the state in "word", the flow record's first 8 bytes, to FLOW_ESTABLISHED. Simulates the SYN-ACK, which Weir
- * never sees in direct server return.
+ * Advances the state in "word", the flow record's first 8 bytes, to FLOW_ESTABLISHED. Applies the SYN-ACK transition
+ * first, because in direct server return Weir never sees the real SYN-ACK.
  */
 static __always_inline __u64 word_after_handshake(__u64 word)
 {

@@ -50,7 +50,7 @@ static __always_inline struct port_set *choose_first_port(struct flow_entry *ent
 	if (set) {
 		(void)READ_ONCE(set->slots[0].flow); /* prefetch both cache lines of the port set */
 		(void)READ_ONCE(set->reservations);
-		/* Prefetch the flow's bucket now, so that its cache miss overlaps with those of the port set. */
+		/* Prefetch the flow's bucket now, so that it loads in parallel with the two prefetches above. */
 		prefetch_home_bucket(entry);
 	}
 	return set;

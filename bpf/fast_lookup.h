@@ -12,11 +12,14 @@
 static __always_inline void reread(struct packet *packet, const void *frame)
 {
 	barrier(); /* keeps the compiler from reusing the earlier loads */
-	/* This is cheap: the compiler reloads just the fields that are used later. */
+	/* Reading the headers again is cheap: the compiler reloads just the fields that are used later. */
 	read_plain_headers(packet, frame, packet->family);
 }
 
-/* Hashes an IPv4 packet's destination address and port to one bit of settings.cross_family_listeners. */
+/*
+ * Hashes an IPv4 packet's destination address and port to one bit of settings.cross_family_listeners. That bit mask
+ * shows which listeners may have IPv6 targets.
+ */
 static __always_inline __u64 cross_family_bit(const struct packet *packet)
 {
 	return 1ULL << (bpf_ntohl(packet->key.destination[0]) + bpf_ntohs(packet->key.destination_port)) % 64;

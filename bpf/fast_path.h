@@ -40,8 +40,8 @@ static __always_inline bool has_partial_checksum(const struct packet *packet, co
 }
 
 /*
- * Whether XDP may handle this frame. Call it before changing a flow or sending the packet. It is cheapest after the
- * flow lookup. There, the check overlaps with the cache miss on the flow's record.
+ * Whether XDP may handle this frame. Call this before changing a flow or sending the packet. The best place is just
+ * after the flow lookup, where the CPU is waiting for the flow record to load anyway.
  */
 static __always_inline bool is_for_xdp(hook_context *context, struct packet *packet, const void *frame,
 				       bool may_be_partial, const struct settings *settings)
@@ -108,8 +108,8 @@ static __always_inline int forward_request(hook_context *context, struct packet 
 }
 
 /*
- * Finds the flow of a target's packet. Returns false for a FIN or an RST. Set "may_be_full_nat" if the packet could be
- * addressed to one of Weir's NAT source addresses.
+ * Finds the flow of a target's packet. Returns false for a FIN or an RST, which the slow path must handle. Set
+ * "may_be_full_nat" if the packet could be addressed to one of Weir's NAT source addresses.
  */
 static __always_inline bool find_reply(struct found_flow *found, struct packet *packet, const void *frame,
 				       bool may_be_full_nat, const struct settings *settings)

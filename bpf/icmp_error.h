@@ -43,8 +43,8 @@ static __always_inline bool is_too_big(const struct icmp_header *icmp, __u8 fami
 }
 
 /*
- * Whether an ICMP error may be about one of Weir's tunnel packets: IP in IP, or UDP with a zero checksum. All other UDP
- * from this host has a checksum.
+ * Whether an ICMP error may be about one of Weir's tunnel packets, which use IP in IP or UDP. A UDP tunnel packet is
+ * recognized by its zero checksum, because all other UDP from this host has a checksum.
  */
 static __always_inline bool quotes_tunnel(hook_context *context, const struct quote *quote)
 {
@@ -57,8 +57,8 @@ static __always_inline bool quotes_tunnel(hook_context *context, const struct qu
 /*
  * Makes the kernel learn a tunnel's path MTU from an ICMP "too big" error.
  *
- * The kernel does not know Weir's tunnels, and would ignore the error. So disguise it as an error about a ping reply,
- * which the kernel accepts.
+ * The kernel does not know Weir's tunnels, and would ignore the error. But it accepts errors about ping replies, so
+ * make the quoted packet look like a ping reply.
  */
 __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, struct quote *quote)
 {
@@ -107,8 +107,8 @@ __noinline bool quote_select_target(hook_context *context, struct scratch *scrat
 	if (service && (mode_needs_no_record(service) || service->flags & SERVICE_PER_DATAGRAM)) {
 		scratch->service = *service;
 		/*
-		 * With :per-datagram, any target may have sent the quoted packet. ICMP errors are balanced like
-		 * datagrams, so a repeated error eventually reaches the right target.
+		 * With :per-datagram, we do not know which target caused this ICMP error. So select a target as for a
+		 * datagram. If the error keeps occurring, it eventually reaches the right target.
 		 */
 		is_found =
 			!assign_target(scratch, settings) &&
@@ -142,7 +142,7 @@ static __always_inline void report_unreachable(hook_context *context, struct scr
 	__u8 no_neighbour = scratch->packet.family == FAMILY_V4 ? ICMP_HOST_UNREACHABLE : ICMPV6_ADDRESS_UNREACHABLE;
 	__u8 code = icmp ? icmp->code : ICMP_PORT_UNREACHABLE;
 
-	/* With "no route" or "host unreachable", the packet never reached the target, so neither is a refusal. */
+	/* Do not count "no route" or "host unreachable" as a refusal, because the packet never reached the target. */
 	if (code == ICMP_NO_ROUTE)
 		report_failed_flow(&scratch->entry, FAILURE_NO_TARGET, REASON_NO_ROUTE);
 	else

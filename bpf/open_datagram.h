@@ -60,10 +60,13 @@ static __always_inline enum step insert_datagram_record(struct flow_entry *entry
 {
 	int id = flow_find(entry, DIRECTION_REPLY, PER_DATAGRAM);
 
-	/* A reply must match only one record, so remove any record that matches the same replies as the new one. */
+	/* A reply must match only one record, so remove any old record with the same reply addresses and ports. */
 	if (id >= 0)
 		remove_duplicate(id, flow_word(&entry->flow));
-	/* If an older flow that is not :per-datagram matches the same replies, the older flow keeps receiving them. */
+	/*
+	 * An older flow without :per-datagram may have the same reply addresses and ports. It keeps getting the
+	 * replies.
+	 */
 	return record_insert(entry) == INSERT_NO_SPACE ? STEP_REFUSE : STEP_TRANSLATE;
 }
 
@@ -94,8 +97,8 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 	pool_commit(&scratch->packet, &scratch->service, &scratch->choice, entry->flow.target);
 
 	/*
-	 * This datagram will be fragmented, and the fragments come through here again. Stop now to avoid counting it
-	 * twice.
+	 * This datagram will be fragmented, and the fragments come through here again. Return early, so that the rate
+	 * limits below do not count the datagram twice.
 	 */
 	if (entry->flow.mode & (MODE_FULL_NAT | MODE_DSR) &&
 	    obstacle_without_stack(&scratch->packet, &scratch->rewrite) == REASON_FRAGMENTED)

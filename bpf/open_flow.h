@@ -57,7 +57,10 @@ static __always_inline void note_repeated_syn(struct flow_entry *entry)
 	}
 }
 
-/* Whether the packet is a retransmission on a half-open flow. If so, loads that flow into scratch->entry. */
+/*
+ * Whether the packet repeats the first packet of a half-open flow, as a retransmitted SYN does. If so, loads that flow
+ * into scratch->entry.
+ */
 __noinline bool find_repeated_open(struct scratch *scratch)
 {
 	if (!scratch || !(scratch->entry.states & HALF_OPEN))
@@ -91,9 +94,10 @@ static __always_inline enum insert_result half_open_insert(struct flow_entry *en
 }
 
 /*
- * Tries to assign the flow to target "index". Returns true if the flow cannot use that target.
+ * Tries to assign the flow to target "index", and returns true if there is a conflict.
  *
- * A client port must not reach one target through two VIPs, because the replies would look identical.
+ * For example, the same client port may already be connected to that target through another VIP. The replies of the two
+ * flows would then look identical.
  */
 static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 index)
 {
@@ -147,8 +151,8 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 	if (served && !taken && !(entry->flow.answered & ANSWERED_DIRECT) && !is_retry_due(scratch, settings))
 		return STEP_TRACK_UNCONFIRMED_REQUEST;
 	/*
-	 * Ignore ANSWERED_DIRECT when deciding whether to refuse the packet. The flag means that this client port was
-	 * connected to the target without the VIP, but that connection may have ended by now.
+	 * ANSWERED_DIRECT, tested above, means that this client port had a direct connection to the target. That
+	 * connection may have ended by now, so the flag is no reason to refuse the packet.
 	 */
 	scratch->reason = taken ? REASON_REPLY_TAKEN : served || !is_syn(packet) ? REASON_NONE : REASON_NO_TARGET;
 	if (movable)
@@ -245,8 +249,8 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 	retries = retries_of(&scratch->entry.flow);
 	if (retries && scratch->service.flags & SERVICE_STORED) {
 		/*
-		 * Another connection of this client may already have found a working target, so check the persistence
-		 * table first.
+		 * Before searching for another target, try the one in the persistence table. Another connection of this
+		 * client may have stored a working target there.
 		 */
 		int stored = persistent_target(&scratch->packet, &scratch->service, &scratch->choice);
 
@@ -288,8 +292,8 @@ static __always_inline void count_retry(__u32 proxy, __u32 target, bool was_sile
 /*
  * Reopens the flow with another target.
  *
- * In case there is no other target, the caller must set scratch->reason beforehand: REASON_NONE to keep the current
- * target, or another reason code to refuse the packet.
+ * The caller must first set scratch->reason, which decides what happens if there is no other target. REASON_NONE keeps
+ * the current target, and any other value refuses the packet.
  */
 __noinline enum step reselect_target(hook_context *context, struct scratch *scratch)
 {

@@ -103,8 +103,8 @@ static __always_inline void note_announcement(const struct packet *packet, const
 		return;
 	}
 	/*
-	 * Ignore announcements from our own MAC addresses, which we receive if two of our interfaces are in one
-	 * network. A sender with our MAC gives the same ARP replies as we do, so there is no conflict.
+	 * Ignore ARP and NDP announcements from our own MAC addresses, because they do not come from a competing
+	 * master. We receive them if two of our interfaces are in one network.
 	 */
 	if (!is_local_mac(local_mac_key(ethernet->h_source, ANY_INTERFACE)))
 		bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
@@ -137,8 +137,8 @@ static __always_inline bool is_first_attempt(const struct packet *packet, const 
 	if (!dropped || now - *dropped > announcement_age)
 		return !bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
 	/*
-	 * A second request this soon is not a retry. Linux can send two at once for an IPv6 gateway; see rt6_probe() in
-	 * the kernel.
+	 * Treat a second request within half a second as part of the first attempt. Linux can send two requests at once
+	 * for an IPv6 gateway; see rt6_probe() in the kernel.
 	 */
 	if (now - *dropped < settings->hz / 2)
 		return true;
@@ -150,7 +150,7 @@ static __always_inline bool is_first_attempt(const struct packet *packet, const 
 /*
  * Whether to drop an ARP or NDP request because another VRRP master should answer it.
  *
- * Call this for outgoing frames too, so that it sees our own address announcements.
+ * This function also tracks which master announced an address last, so call it for outgoing frames too.
  */
 __noinline bool is_left_to_other_master(hook_context *context, struct packet *packet)
 {
@@ -159,7 +159,10 @@ __noinline bool is_left_to_other_master(hook_context *context, struct packet *pa
 	struct announcement_key key = {};
 	enum resolution resolution;
 
-	/* Never drop a unicast ARP or NDP request, because its sender already uses this host's MAC. */
+	/*
+	 * Never drop a unicast ARP or NDP request. Its sender is only confirming a MAC that it has cached, not choosing
+	 * between two VRRP masters.
+	 */
 	if (!packet || !ethernet || !settings->replicates || !(ethernet->h_dest[0] & 1) || packet->flags & PACKET_VLAN)
 		return false;
 	resolution = ethernet->h_proto == bpf_htons(ETH_P_ARP) ?

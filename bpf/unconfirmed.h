@@ -252,7 +252,10 @@ static __always_inline void note_unproven_reply(const struct packet *packet, str
 {
 	if (is_udp(packet) || packet->tcp_flags & TCP_RST || entry->flow.answered & ANSWERED_UNPROVEN)
 		return;
-	/* The flow stays half open and can therefore be evicted, so forged replies cannot fill the flow table. */
+	/*
+	 * The reply may be forged, so leave the flow half open. It can then be evicted, so forged replies cannot fill
+	 * the flow table.
+	 */
 	entry->flow.answered |= ANSWERED_UNPROVEN;
 	record_write(entry, HALF_OPEN);
 }
@@ -274,8 +277,8 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	if (must_defer_to_tc(packet, &scratch->rewrite.hop))
 		return STEP_DEFER;
 	/*
-	 * This flow's only PROXY header has been sent. Drop any later SYN-ACK, or the client could complete a second
-	 * handshake and get a connection without a header.
+	 * Weir sends only one PROXY header per flow, and has already sent it. So drop any later SYN-ACK, or the client
+	 * could complete a second handshake and get a connection without a header.
 	 */
 	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
 		return refuse(scratch, REASON_HEADER_PENDING);

@@ -27,7 +27,8 @@
 #define LASTING_SECONDS 10
 
 /*
- * Whether a flow's client address may be forged. True for UDP, and for short-lived TCP flows with direct server return.
+ * Whether a flow's client address may be forged, because Weir has seen no full handshake. True for UDP, and for
+ * short-lived TCP flows with direct server return.
  */
 static __always_inline bool may_be_forged(const struct flow *flow, const struct settings *settings)
 {
@@ -36,8 +37,8 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
 }
 
 /*
- * Whether the table is too full to keep this timed-out flow. Flows that may be forged are freed sooner, so that a flood
- * does not displace real connections.
+ * A timed-out flow is normally kept for a while, in case its connection is still alive. Returns true if the table is
+ * too full for that. Flows that may be forged are freed sooner, so that a flood does not displace real connections.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -49,8 +50,8 @@ static __always_inline bool is_under_pressure(const struct expiry *expiry, const
 }
 
 /*
- * Whether the flow table is at least three quarters full. UDP and DSR flows are not counted, because they are easy to
- * forge.
+ * Whether the flow table is at least three quarters full. UDP and DSR flows are not counted, because an attacker could
+ * easily forge them to make the table look full.
  */
 static __always_inline bool is_above_high_watermark(const struct expiry *expiry, const struct settings *settings)
 {
@@ -74,7 +75,8 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*
 	 * With direct server return, we see the client's FIN but never the target's, so the target may still be
-	 * sending. Use the short closing timeout only if there are too many UDP and DSR flows.
+	 * sending. So use the short closing timeout only if there are too many DSR and UDP flows, which share one
+	 * limit.
 	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
@@ -97,11 +99,13 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 
 /*
  * Whether this timed-out flow counts as a failed handshake. A NAT flow does not count if it got a reply on an
- * unexpected interface, because its handshake may have succeeded.
+ * unexpected interface: Weir does not trust such a reply, but the handshake may have succeeded.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
-	/* DSR flows always have ANSWERED_UNPROVEN set, so ignore the flag for them. */
+	/*
+	 * ANSWERED_UNPROVEN means that the target may have replied. Ignore it for DSR flows, which always have it set.
+	 */
 	return is_in(IN_HANDSHAKE, flow->state) && (!(flow->answered & ANSWERED_UNPROVEN) || flow->mode & MODE_DSR);
 }
 
@@ -128,7 +132,7 @@ static __always_inline void half_open_expire(__u32 id, const struct flow *flow, 
 {
 	const __u32 proxy = flow_proxy(flow), target = flow->target; /* read before the record is freed */
 	struct target_counters *counters = counters_of(target);
-	/* A flag in flow->answered means that the target may have answered, so count no timeout against the target. */
+	/* If any bit of flow->answered is set, the target may have answered, so do not blame it for the timeout. */
 	bool late = !flow->answered && (state_of(word) == FLOW_SYN_SENT || state_of(word) == FLOW_SYN_RECEIVED);
 	struct flow_entry *failed = load_if_failed(id) ? expiry_entry() : NULL;
 
@@ -185,8 +189,8 @@ __noinline int flow_examine(__u32 id)
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
 		/*
-		 * has_timed_out() gives every half-open DSR flow a long timeout. If the client has sent nothing after
-		 * its SYN, apply the short SYN timeout instead.
+		 * Weir sees no replies in DSR, so has_timed_out() gives every half-open DSR flow a long timeout. But if
+		 * the client has sent nothing after its SYN, apply the short SYN timeout.
 		 */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
@@ -220,7 +224,7 @@ __noinline int flow_examine(__u32 id)
 /*
  * If a keepalive probe is due and "may_send" is true, asks user space to send it and returns true.
  *
- * Set "mark" to start probing an idle flow.
+ * If "mark" is true and the flow is idle, first marks the flow as needing a probe.
  */
 __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 {
@@ -275,15 +279,15 @@ __noinline int bucket_examine(__u32 number)
 		if (bucket->tag[way] <= TAG_V6_ADDRESSES)
 			continue;
 		/*
-		 * Cap the flow's age so that it cannot wrap around. The extra second (hz) allows for flows that another
-		 * CPU created after we read "now".
+		 * Cap the flow's age so that it cannot wrap around. Another CPU may have created the flow after we read
+		 * "now", so add a second (hz) to both sides to keep the difference from going negative.
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))
 			flow->created = now - MAX_AGE;
 		/*
-		 * Skip established flows with no flags and recent traffic. "timeout" covers only the global settings,
-		 * so skip nothing if a proxy may have its own timeouts.
+		 * Examine a flow unless it is established, has no flags and was active within "timeout". That value
+		 * comes from the global settings, so examine every flow if a proxy may have its own timeouts.
 		 */
 		if (settings->proxy_options || flow_word(flow) >> 48 != FLOW_ESTABLISHED ||
 		    elapsed(flow->seen, now) > timeout)

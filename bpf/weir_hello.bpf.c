@@ -227,7 +227,10 @@ static __always_inline int hello_verdict(hook_context *context, struct scratch *
 	case BIND_REDIRECTED:
 		return TC_ACT_REDIRECT;
 	default:
-		/* Discard the packet with drop(). TC_ACT_STOLEN would not work, because TCX treats it as "continue". */
+		/*
+		 * Drop the packet even if Weir has consumed it. TC_ACT_STOLEN is the usual verdict for a consumed
+		 * packet, but TCX treats that verdict as "continue".
+		 */
 		return drop(binding->reason);
 	}
 }

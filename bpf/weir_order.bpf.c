@@ -148,8 +148,8 @@ __noinline bool order_prefetch(__u32 first)
 		if (!bucket)
 			return false;
 		/*
-		 * Prefetch both slots that the flow may use. An IPv6 record fills two slots, so pass FAMILY_V6 even for
-		 * IPv4.
+		 * The flow may be in either slot of a pair. Pass FAMILY_V6 even for IPv4, because that makes
+		 * bucket_prefetch() load both slots.
 		 */
 		bucket_prefetch(bucket, pair_of(ids[i]), FAMILY_V6);
 	}

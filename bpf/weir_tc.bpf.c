@@ -65,20 +65,23 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 }
 
 /*
- * Tail-calls weir_hello, or drops the packet if the kernel cannot do that (arm64 before Linux 6.0). The syncookie
- * helper is new in 6.0, and serves only as a version check.
+ * Tail-calls weir_hello. On arm64 this tail call needs Linux 6.0, so the packet is dropped on older kernels. To detect
+ * the version, the code tests for a syncookie helper that is new in 6.0.
  */
 static __always_inline int hand_over(hook_context *context)
 {
-	/* Before Linux 6.0, arm64 cannot make tail calls from a program that has BPF subprograms. */
+	/*
+	 * Before Linux 6.0, arm64 cannot make tail calls from a program that has BPF subprograms. Detect 6.0 by a
+	 * helper that was added in that version.
+	 */
 	if (is_x86() || bpf_core_enum_value_exists(enum bpf_func_id, BPF_FUNC_tcp_raw_gen_syncookie_ipv4))
 		bpf_tail_call(context, &hello_program, 0);
 	return drop(REASON_HELLO_DROPPED);
 }
 
 /*
- * Whether a peer has already translated this reply. If so, prepares to forward it unchanged. We cannot leave that to
- * the kernel, which would drop a packet whose source is our own VIP.
+ * Whether a peer has already rewritten this reply's source to the VIP. If so, prepares to forward the reply unchanged.
+ * The kernel would not forward it, because the VIP is also an address of this host.
  */
 __noinline bool find_translated_reply(hook_context *context, struct scratch *scratch)
 {
@@ -171,7 +174,10 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	if ((scratch->reason == REASON_NOT_IP || scratch->reason == REASON_PROTOCOL) &&
 	    is_left_to_other_master(context, &scratch->packet))
 		return drop(REASON_OTHER_MASTER);
-	/* If the MTU is suspiciously small, drop the packet without sending an ICMP error; see SHARED_MTU_MIN. */
+	/*
+	 * In full NAT, do not report a tiny MTU to the target, which would apply it to all clients. Just drop the
+	 * packet; see SHARED_MTU_MIN.
+	 */
 	if (scratch->reason == REASON_TOO_BIG &&
 	    !mode_may_report_mtu(&scratch->rewrite, scratch->rewrite.direction == DIRECTION_REPLY,
 				 scratch->rewrite.hop.mtu))

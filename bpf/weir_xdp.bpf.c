@@ -84,13 +84,16 @@ int weir_xdp(struct xdp_md *context)
 SEC("xdp.frags")
 int weir_xdp_local(struct xdp_md *context)
 {
-	/* XDP cannot detect a partial checksum reliably, but TC can. So every packet that might have one goes to TC. */
+	/*
+	 * XDP cannot reliably detect a checksum that offloading has left incomplete, but TC can. So "true" makes
+	 * xdp_main() leave every packet that might have one to TC.
+	 */
 	return xdp_main(context, true);
 }
 
 /*
  * The entry point for generic XDP. Its section must be plain "xdp". With "xdp.frags", the TC program cannot find the
- * Ethernet header (seen in Linux 6.18).
+ * Ethernet header in packets that this program passes on (seen in Linux 6.18).
  */
 SEC("xdp")
 int weir_xdp_generic(struct xdp_md *context)

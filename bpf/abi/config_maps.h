@@ -196,9 +196,10 @@ struct {
 } settings SEC(".maps");
 
 /*
- * Gives direct access to the settings, without a map lookup.
+ * Gives direct access to the settings, without a map lookup. The loader uses the map "settings" as the .bss section, so
+ * this variable is that map's value.
  *
- * Do not add other global variables: the map "settings" serves as the entire .bss section.
+ * Do not add other global variables, because the map has no room for them.
  */
 struct settings settings_value;
 
@@ -206,7 +207,7 @@ struct settings settings_value;
  * Prevents a packet from being load-balanced twice.
  *
  * With direct server return, several hosts can each be both load balancer and backend. This map lists the MACs of the
- * other backends, so that this host can recognize the packets they forward. See endpoint.h.
+ * other backends. A packet from one of these MACs is already balanced, so it stays on this host. See endpoint.h.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);

@@ -55,8 +55,8 @@ struct failure {
 WEIR_ASSERT_SIZE(struct failure, 80);
 
 /*
- * Remembers a failed connection, so that its failure is counted only once. flow/late_replica.h also uses this struct,
- * while it waits for a peer to replicate a connection.
+ * Remembers a failed connection, so that its failure is counted only once. flow/late_replica.h reuses this struct to
+ * remember when this node first saw an unknown connection.
  */
 struct failure_mark {
 	__u32 hash;
@@ -131,7 +131,7 @@ struct tracing {
 	__u32 is_active;
 	/*
 	 * The packet counters before this packet was handled. Comparing them with their new values shows what happened
-	 * to the packet. "| 1" avoids struct padding.
+	 * to the packet. "| 1" makes the length odd, so that the struct ends on an 8-byte boundary.
 	 */
 	__u32 verdicts[REASON_COUNT | 1];
 };

@@ -13,8 +13,8 @@ enum direction {
 };
 
 /*
- * The life cycle of a flow (see flow/state.h). A TCP flow, for example, is "half open" during its handshake and
- * "confirmed" afterwards.
+ * The life cycle of a flow (see flow/state.h). "Half open" and "confirmed" are groups of these states. A TCP flow, for
+ * example, is half open during its handshake and confirmed afterwards.
  */
 enum flow_state {
 	FLOW_NONE = 0,		 /* the record is free */
@@ -32,7 +32,7 @@ enum flow_state {
 	FLOW_SILENT = 11,
 	/* A connection that was accepted while the flow table was full. It works normally, but may be evicted. */
 	FLOW_GUEST = 12,
-	/* A FLOW_GUEST whose target has sent a FIN. */
+	/* Like FLOW_GUEST above, but the target has sent a FIN. */
 	FLOW_GUEST_CLOSING = 13,
 	/*
 	 * A UDP flow of a listener that balances each datagram separately (:per-datagram). The record is only used to
@@ -181,7 +181,8 @@ struct flow {
 	 * - full NAT: an index in the map "sources", or SOURCE_VIP to use the VIP
 	 * - plain NAT: always 0
 	 *
-	 * Direct server return does no NAT, but sets SOURCE_VIP so that flows to different VIPs stay distinct.
+	 * SOURCE_VIP also makes the VIP part of the flow's identity. Direct server return sets it only for that
+	 * effect, so that flows to different VIPs are not mistaken for duplicates.
 	 */
 	__u8 source;
 	__u8 mode;	    /* enum flow_mode */
@@ -224,7 +225,7 @@ WEIR_ASSERT_SIZE(struct flow, 64);
 
 /* The full addresses of a flow that has an IPv6 address. They are stored in the cache line after the flow's record. */
 struct flow_addresses {
-	/* Always 0, so that lookups do not mistake this struct for a flow. */
+	/* Always 0. A flow record keeps its state in these bytes, so lookups cannot mistake this struct for a flow. */
 	__u64 none;
 	__be32 client[4];
 	__be32 vip[4];
@@ -289,10 +290,10 @@ struct check {
 	struct tunnel tunnel;
 	__u32 family; /* the VIP's address family */
 	/* User space writes the fields above, and the BPF programs write the fields below. */
-	__be32 source[4]; /* the source address of the check's socket */
-	__be32 sequence;  /* the sequence number of the check's SYN */
+	__be32 source[4]; /* the source address of the health check's socket */
+	__be32 sequence;  /* the sequence number of the health check's SYN */
 	__u16 has_begun;  /* the SYN has been sent */
-	__u16 has_ended;  /* this entry is stale, because its port was reused */
+	__u16 has_ended;  /* this entry is stale: another connection has reused the health check's port */
 };
 WEIR_ASSERT_SIZE(struct check, 80);
 

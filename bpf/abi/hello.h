@@ -44,7 +44,7 @@ WEIR_ASSERT_SIZE(struct hello_counts, 72);
 /* The global state of SNI routing. User space writes only "key" and "interface". */
 struct hello_state {
 	__u64 key[2];	 /* the secret for SYN cookies */
-	__u32 interface; /* the veth interface that drives SNI timeouts, see sni/tick.h; 0: none */
+	__u32 interface; /* the veth on which a packet loops to trigger timeout checks (sni/tick.h); 0: none */
 	__u32 ticked;	 /* when the waiting connections were last scanned for timeouts, in jiffies */
 	__u32 cursor;	 /* the next bucket (struct hello_set) of the connection table to scan for timeouts */
 	__u32 pad;
@@ -116,7 +116,7 @@ WEIR_ASSERT_SIZE(struct span, 4);
 /*
  * Holds a connection's TLS ClientHello until Weir has chosen a target; see sni/bind.h.
  *
- * An upgrade copies the fields by name and sets new fields to 0.
+ * If this struct changes between Weir versions, the upgrade copies its fields by name and sets new fields to 0.
  */
 struct hello {
 	struct arrival arrival;
@@ -134,7 +134,7 @@ struct hello {
 	__u16 replay_mss;
 	__u16 owed;	       /* the number of client bytes that Weir has ACKed, and so owes the target */
 	__u16 fin;	       /* the stream offset of the client's FIN, plus 1; 0: no FIN yet */
-	__u16 earlier_target;  /* the last target that served this client port, as index + 1; 0 if none */
+	__u16 earlier_target;  /* 1 + the target index of the previous flow with this 5-tuple; 0 if none */
 	__u8 way;
 	__u8 stage;
 	/*
@@ -159,7 +159,7 @@ WEIR_ASSERT_SIZE(struct hello, 19576);
 struct hello_set {
 	__u32 lock;
 	__u16 waiting;			    /* bit n is set if entry n holds a connection that waits for a target */
-	__u16 opened;			    /* counts the connections that have been added to this set */
+	__u16 opened;			    /* counts the connections that have been added to this bucket */
 	__u16 opened_as[HELLO_WAYS];	    /* each entry's serial number, which is used to find the oldest entry */
 	__u32 hash[HELLO_WAYS];
 	__u32 evicted[HELLO_EVICTED_NOTES]; /* remembers evicted clients, so that Weir can send them an RST */

@@ -37,8 +37,8 @@ struct {
 } route_marks SEC(".maps");
 
 /*
- * The TCP options learned from each proxy's targets. If two proxies collide in this array, only their common options
- * are kept.
+ * The TCP options learned from each proxy's targets. If two proxies map to the same element, it keeps only the options
+ * that the targets of both support.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

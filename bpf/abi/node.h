@@ -50,8 +50,8 @@ struct retiring_link {
 WEIR_ASSERT_SIZE(struct retiring_link, 8);
 
 /*
- * A wildcard interface index for lookups in the map "local_macs". Each MAC is stored twice: with its real index, and
- * with this one.
+ * A wildcard interface index, for looking up a MAC in the map "local_macs" regardless of its interface. Each MAC is
+ * therefore stored twice: with its real interface index, and with this wildcard.
  */
 #define ANY_INTERFACE 0
 #define LOCAL_MAC_MASK 0xffffffffffffULL
@@ -163,8 +163,8 @@ struct settings {
 	__u32 port_share;  /* this node uses only the source ports for which port % port_shares == port_share */
 	__u32 port_shares;
 	/*
-	 * If the ingress interface has IP forwarding disabled, route lookups use this dummy interface instead. 0 if
-	 * there is none.
+	 * A route lookup fails if the ingress interface has IP forwarding disabled. It is then retried with this dummy
+	 * interface. 0 if there is none.
 	 */
 	__u32 route_interface;
 	__u32 proxy_options;   /* nonzero if the map "proxy_options" has elements */

@@ -46,7 +46,7 @@ struct proxy_options {
 	__u32 udp_timeout_sec;
 	__u32 persistence_group;       /* a hash of the persistence group's name, so it is the same on all nodes */
 	__u32 persistence_timeout_sec; /* 0: the proxy does not use the persistence table */
-	__u16 persistence_prefix[2];   /* the prefix lengths for IPv4 and IPv6 clients */
+	__u16 persistence_prefix[2];   /* session persistence groups clients by this prefix length (IPv4, IPv6) */
 	__u32 resets_idle;	       /* nonzero if idle connections get an RST (:on-idle :reset) */
 };
 WEIR_ASSERT_SIZE(struct proxy_options, 24);

@@ -36,7 +36,7 @@ struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* incremented whenever a slot of this set is reserved */
 	/*
-	 * Remembers a client that passed a SYN challenge. Unrelated to the slots: this struct just had 4 spare bytes.
+	 * Remembers a client that passed a SYN challenge. The field is here only because this struct had 4 spare bytes.
 	 */
 	__u32 proof;
 };
@@ -73,8 +73,8 @@ struct port_choice {
 	__u32 half_open;	  /* how many of the ports tried belong to half-open flows */
 	__u32 sequence;		  /* the sequence number of the new flow's SYN */
 	/*
-	 * Each CPU remembers here which targets are under a SYN flood, so this field must survive between packets. See
-	 * flood_mark() for the format.
+	 * The targets that this CPU has seen under a SYN flood. Unlike the other fields, this one must survive between
+	 * packets. See flood_mark() for the format.
 	 */
 	__u32 flooded[FLOODED_TARGETS];
 };

@@ -24,8 +24,8 @@ static __always_inline bool is_full_for_forgeable(const struct expiry *expiry, c
 {
 	/*
 	 * UDP and DSR flows reach their limit when they fill half of the table, or when all flows together fill three
-	 * quarters (high_watermark). If all proxies use DSR, there are no other connections to protect, so no limit
-	 * applies.
+	 * quarters (high_watermark). The limit saves room for other kinds of flows, so it does not apply if all proxies
+	 * use DSR.
 	 */
 	return expiry && !(settings->flags & SETTINGS_ONLY_DSR) &&
 	       (expiry->flows >= settings->high_watermark || expiry->datagrams >= settings->high_watermark / 3 * 2);

@@ -15,7 +15,7 @@ enum confirm_result {
 	CONFIRM_DONE,
 	CONFIRM_AFTER_CLEANUP, /* the flow can be confirmed once an obsolete record has been removed */
 	CONFIRM_ALREADY,       /* another CPU has already confirmed the flow */
-	CONFIRM_REPLY_TAKEN, /* another flow has the same client and target endpoints */
+	CONFIRM_REPLY_TAKEN, /* replies would be ambiguous: another flow has the same client and target */
 	CONFIRM_TABLE_FULL,
 };
 
@@ -47,7 +47,10 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 
 struct conflicts {
 	enum confirm_result result;
-	/* How many flows from this client port cannot be evicted. Hash collisions can inflate the count. */
+	/*
+	 * How many flows from this client port cannot be evicted from the flow table. The flows are matched by hash, so
+	 * the count can be too high.
+	 */
 	__u32 unevictable;
 	/*
 	 * The record to remove, if the result is CONFIRM_AFTER_CLEANUP. "obsolete" is its id. "obsolete_word" is a copy
@@ -159,13 +162,16 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 	const struct expiry *expiry = expiry_find();
 
 	/*
-	 * UDP and DSR flows are easy to forge, so they have an extra limit. It does not apply to flows replicated from
-	 * a peer.
+	 * UDP and DSR flows are easy to forge, so they may fill only part of the table. This limit does not apply to
+	 * flows replicated from a peer.
 	 */
 	if (is_full(expiry, settings) || (is_forgeable(&entry->flow) && entry->flow.state != FLOW_SHADOWED &&
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
-	/* The lookup found no other flow from this client address and port, so there can be no conflict. */
+	/*
+	 * entry->states holds the states that flows from this client address and port may be in. If all are half-open,
+	 * there can be no conflict.
+	 */
 	if (entry->states == HALF_OPEN)
 		return CONFIRM_DONE;
 	return resolve_conflicts(entry);
@@ -179,9 +185,9 @@ static __always_inline void flow_reset_for_confirm(struct flow *flow, __u32 now)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
 	/*
-	 * A flow taken over from a peer may have closed already, so probe it.
-	 *
-	 * Do not update "created" for UDP: session persistence needs to know which flow began last.
+	 * A flow taken over from a peer may have closed already, so probe it. Any other TCP flow counts as created now.
+	 * A UDP flow keeps its original time, because session persistence needs to know which of a client's flows began
+	 * last.
 	 */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);
@@ -228,8 +234,8 @@ static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry
 }
 
 /*
- * Marks a flow as established when one of its packets arrives. If the limit on established flows has been reached, the
- * flow is still forwarded but is not marked.
+ * Tries to mark a flow as established when one of its packets arrives. If the limit on established flows has been
+ * reached, the attempt fails, but the flow's packets are still forwarded.
  */
 __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64 word)
 {

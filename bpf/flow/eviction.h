@@ -104,7 +104,7 @@ static __always_inline __u64 preferred_way(const struct flow_bucket *bucket, con
 static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, const struct flow_entry *entry)
 {
 	const __u8 family = record_family(&entry->flow);
-	/* Lookups start at the hashed position and its neighbour, so prefer those two. */
+	/* Prefer the position that the flow's hash selects, or its neighbour, because lookups check those two first. */
 	const __u64 way = preferred_way(bucket, entry, family);
 
 	return is_free(bucket, way, family) ? (int)way : lru_victim(bucket, family == FAMILY_V6);
@@ -181,8 +181,8 @@ static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, co
 	/* The first 8 bytes mark the slot as used. Writing them after the body hides partial records from readers. */
 	__sync_lock_test_and_set((__u64 *)flow, flow_word(&entry->flow));
 	/*
-	 * Another CPU may have seen this slot as free. That CPU rechecks this counter before it inserts, and so will
-	 * choose a slot again.
+	 * Another CPU may have chosen the same slot for its own flow. That CPU will see that this counter has changed,
+	 * and choose again.
 	 */
 	bucket->inserts++;
 }

@@ -17,7 +17,10 @@
 #include "flow/table.h"
 
 #define FAILURES_PER_SECOND 100 /* the most reports per second for each kind of failure */
-/* How long a failure is remembered. This time exceeds the longest interval between a client's SYN retransmissions. */
+/*
+ * How long a failure is remembered, so that a retransmitted SYN does not count as a new failure. This time exceeds the
+ * longest interval between a client's SYN retransmissions.
+ */
 #define REPEAT_SECONDS 70
 
 static __always_inline void count_omitted(__u32 number)

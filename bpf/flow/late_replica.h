@@ -50,8 +50,8 @@ static __always_inline bool has_had_peer(void)
 }
 
 /*
- * A connection's packets can arrive before a peer has replicated the flow to this node. So for one second after the
- * first such packet, drop them instead of resetting the connection. If too many connections are waiting, reset at once.
+ * A connection's packets can arrive before a peer has replicated the flow to this node. So drop an unknown connection's
+ * packets for one second before resetting it. If too many connections are already waiting like this, reset it at once.
  */
 __noinline int wait_for_replica(struct scratch *scratch)
 {

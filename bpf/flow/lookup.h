@@ -108,7 +108,10 @@ __noinline int flow_search(struct flow_entry *entry, enum direction direction, _
 		if (!bucket || !bucket->overflowed)
 			break;
 	}
-	/* Another CPU may have changed the bucket, so discard the cached states. */
+	/*
+	 * entry->states caches the states of this client's flows. Reset it, because another CPU may have changed those
+	 * flows.
+	 */
 	entry->states = ANY_STATE;
 	return NO_FLOW;
 }
@@ -190,12 +193,12 @@ static __always_inline bool flow_find_fast(struct found_flow *found, struct flow
 	if (likely(match_short_key(found, &bucket->flows[way], key, direction)))
 		return true;
 	/*
-	 * No match, so try the neighbouring slot. For IPv6, also prefetch the bucket, in case the caller has to search
-	 * all of it.
+	 * The preferred slot does not match, so try the neighbouring slot. If that fails too, the caller searches the
+	 * whole bucket.
 	 */
 	way = second_way(found->id, expected);
 	found->id = flow_id(found->id >> WAY_BITS, way);
-	/* Prefetch only for IPv6, whose flows are more often stored outside their two preferred slots. */
+	/* Prefetch only for IPv6, because IPv6 lookups more often have to search the whole bucket. */
 	if (expected == FAMILY_V6)
 		bucket_prefetch(bucket, way, FAMILY_V6);
 	return match_short_key(found, &bucket->flows[way], key, direction) && state_of(found->word) != FLOW_REPLACED;

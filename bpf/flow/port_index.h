@@ -136,8 +136,8 @@ static __always_inline struct flow *slot_holder(struct port_slot slot)
 }
 
 /*
- * Returns all ones if the slot has this port, and otherwise 0. Keep the shift unsigned: the Linux 6.12 verifier treats
- * a signed shift as a branch.
+ * Returns all ones if the slot has this port, and otherwise 0. This function must have no branches, so keep the shift
+ * unsigned: the Linux 6.12 verifier treats a signed shift as a branch.
  */
 static __always_inline __u32 same_port_mask(const struct port_slot *slot, __be16 port)
 {
@@ -169,8 +169,8 @@ static __always_inline __u32 port_guess(const struct settings *settings, const s
 }
 
 /*
- * Finds the slot of a NAT source port, or returns NO_SLOT. Prefers a slot whose flow matches the key, then a reserved
- * slot, then a vacant one. The matching flow may have just ended.
+ * Finds the slot of a NAT source port, or returns NO_SLOT. Prefers a slot whose flow matches the key, even if that flow
+ * has just ended. The second choice is a reserved slot, and the third a vacant one.
  */
 __noinline int port_search(struct port_key *key)
 {
@@ -312,8 +312,8 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 }
 
 /*
- * The fast path for reserving a NAT source port. Returns the slot's position, or NO_SLOT if the caller must fall back
- * to port_reserve().
+ * The fast path for reserving a NAT source port. Returns the position of the port's slot in the port index, or NO_SLOT
+ * if the caller must fall back to port_reserve().
  */
 static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home, __be16 port)
 {

@@ -56,8 +56,8 @@ static __always_inline void probe_cancel(struct flow *flow)
 }
 
 /*
- * If a keepalive probe is due, asks user space to send it and returns true. Probes are due after 1, 2 and 3 seconds of
- * idle time.
+ * If a keepalive probe is due, asks user space to send it and returns true. For a flow that is marked for probing,
+ * probes are due after 1, 2 and 3 seconds of idle time.
  */
 static __always_inline bool probe_if_due(__u32 id, struct flow *flow, const struct settings *settings)
 {

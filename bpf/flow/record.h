@@ -160,7 +160,7 @@ static __always_inline bool record_write(struct flow_entry *entry, __u32 states)
 		return true;
 	id = flow_search(entry, DIRECTION_FORWARD, states);
 	if (id < 0)
-		return false; /* do not overwrite entry->id: track_close_after_race() reads it later */
+		return false; /* not found; keep the old entry->id, which track_close_after_race() needs */
 	entry->id = id;
 	return record_store(entry, states);
 }
@@ -173,8 +173,8 @@ static __always_inline void half_open_change(struct flow_entry *entry, enum flow
 }
 
 /*
- * Removes a flow from the table if it is in one of the given states, and returns whether it did. The flow must not be
- * in a CONFIRMED state.
+ * Removes a flow from the table if it is in one of the given states, and returns whether it did. Do not call this for a
+ * flow in a CONFIRMED state.
  */
 static __always_inline bool record_remove(struct flow_entry *entry, __u32 states)
 {
@@ -237,9 +237,10 @@ static __always_inline void count_victim(__u32 victim)
 }
 
 /*
- * Stores the entry at position "id", evicting any flow there. Returns false if it loses a race with another CPU.
+ * Stores the entry at position "id", evicting any flow there. Returns false if another CPU has changed the bucket since
+ * the caller chose the position.
  *
- * "inserts" is the value that bucket->inserts had when the caller chose the position.
+ * To detect such a change, the caller passes the value that bucket->inserts had at that time.
  */
 __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 {
@@ -347,14 +348,14 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 }
 
 /*
- * Returns the states to search when checking a new flow for duplicates. TCP skips confirmed flows, because the client
- * may be reusing the port of an old connection.
+ * Returns the states to search when checking a new flow for duplicates. A confirmed TCP flow does not count as a
+ * duplicate, because it may be an old connection whose port the client is reusing.
  */
 static __always_inline __u32 existing_states(const struct flow *flow)
 {
 	/*
-	 * For UDP, search confirmed flows too, because another CPU may have just created and confirmed the same flow. A
-	 * duplicate could get a different target or source port.
+	 * Another CPU may have just created and confirmed the same UDP flow, so include confirmed flows for UDP. A
+	 * duplicate flow could get a different target or source port.
 	 */
 	return flow->protocol == IPPROTO_UDP ? HALF_OPEN | CONFIRMED : HALF_OPEN;
 }
@@ -364,8 +365,8 @@ static __always_inline __u32 existing_states(const struct flow *flow)
 /*
  * Adds a flow to the table if it is absent.
  *
- * The check for an existing flow must stay between vacancy_find() and record_put(). Otherwise, two CPUs could insert
- * the same flow.
+ * record_put() fails if another CPU has inserted into the bucket since vacancy_find(). So the check for an existing
+ * flow must stay between those calls, or two CPUs could insert the same flow.
  */
 __noinline enum insert_result record_insert(struct flow_entry *entry)
 {

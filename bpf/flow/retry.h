@@ -53,8 +53,8 @@ static __always_inline bool was_tried(__u32 retries, __u32 target)
 }
 
 /*
- * Whether it is time to try another target for this connection. Weir waits longer for a sticky client, which would lose
- * its session on another target.
+ * Whether it is time to try another target for this connection. Weir waits longer if session persistence applies,
+ * because the client would lose its session on another target.
  */
 static __always_inline bool is_retry_due(const struct scratch *scratch, const struct settings *settings)
 {
@@ -62,13 +62,13 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
 	/*
-	 * A target normally has 0.5 s to answer. A sticky client's usual target has 1.5 s, so that it also gets the
-	 * first retransmitted SYN.
+	 * A target normally has 0.5 s to answer a SYN. With session persistence, the client's usual target has 1.5 s,
+	 * which gives it a second chance when the client retransmits after 1 s.
 	 */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	/*
-	 * Clients retransmit a SYN at 1 s and 3 s. With a 1.5 s timeout, only the SYN at 3 s can go to another target,
-	 * so the flow must still exist then (has_time).
+	 * Clients retransmit a SYN at 1 s and 3 s. If the target gets 1.5 s to answer, we can try another target only
+	 * at 3 s. So allow 1.5 s only if the flow will not have expired by then (has_time).
 	 */
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
 
@@ -93,8 +93,8 @@ static __always_inline struct saved_syn *saved_syn_of(const struct flow_entry *e
 }
 
 /*
- * Flows can overwrite each other's saved SYNs. To detect this, each SYN is stored with a checksum that starts from this
- * hash of its flow.
+ * Returns a hash of the flow, which seeds the checksum of its saved SYN. Flows can share a slot in saved_syns, and the
+ * checksum reveals whether another flow has overwritten the SYN.
  */
 static __always_inline __u32 saved_syn_seed(const struct flow_entry *entry)
 {

@@ -59,7 +59,7 @@
 
 enum flow_event {
 	ON_FLAGS, /* sets flags on the flow, but keeps its state */
-	ON_REOPENING_ENDED, /* the client's attempt to reconnect is over */
+	ON_REOPENING_ENDED, /* the client is no longer trying to reconnect from this port; clears FLOW_REOPENING */
 	ON_FIRST_PACKET, /* the flow's first packet after a takeover from a peer; clears FLOW_PROMOTED */
 	ON_SYN_ACK,
 	ON_UDP_REPLY,
@@ -195,8 +195,8 @@ static __always_inline int ports_held(const struct flow *flow, __u8 state)
 }
 
 /*
- * Updates the counters and notifies user space when a confirmed flow changes. open_delta is the change in the number of
- * open connections: -1, 0 or +1 (see is_open()).
+ * Updates the counters and notifies user space when a flow changes after its handshake. open_delta is the change in the
+ * number of open connections: -1, 0 or +1 (see is_open()).
  *
  * UDP has no FIN, so an idle timeout is reported as a close. If traffic resumes, a new flow is reported.
  */
@@ -211,8 +211,8 @@ static __always_inline void account_change(__u32 id, struct flow *flow, __u8 fro
 	int activated, ports;
 
 	/*
-	 * Force "event" and "clears_totals" to be computed here. Otherwise the compiler keeps their inputs on the
-	 * stack.
+	 * To save BPF stack space, force "event" and "clears_totals" to be computed here. Otherwise the compiler keeps
+	 * their inputs on the stack.
 	 */
 	barrier_var(event);
 	barrier_var(clears_totals);

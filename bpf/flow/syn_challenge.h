@@ -34,8 +34,8 @@ __noinline int challenge_number(struct flow_key *key)
 }
 
 /*
- * Returns an address's slot in the cache of verified clients. To mark the address as verified, store the output value
- * *present in that slot.
+ * Returns an address's slot in the cache of verified clients. Also computes a token for the address, and writes it to
+ * *present. Storing that token in the slot marks the address as verified.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {
@@ -43,7 +43,10 @@ static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, 
 			      (__u64)address[2] << 32 | address[3]);
 	struct port_set *set = port_set_of((hash >> 32) * settings->port_sets >> 32 << SLOT_BITS);
 
-	/* The hash distinguishes addresses that share a slot. The time lets is_proven() reject old entries. */
+	/*
+	 * A verified address is stored as its hash plus the current time period. This lets is_proven() reject both an
+	 * old entry and another address's entry.
+	 */
 	*present = hash + bpf_jiffies64() / (PROOF_SECONDS * settings->hz);
 	return set ? &set->proof : NULL;
 }

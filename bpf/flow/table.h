@@ -39,7 +39,8 @@
 /*
  * Hashes a client's address and port to a position in the flow table. Keep in sync with FlowBuckets in Java.
  *
- * "salt" is normally 0. Other values spread one client's flows over several buckets.
+ * "salt" is normally 0. With :per-datagram, one client port has a flow to each target, so a hash of the target is
+ * passed to spread those flows over several buckets.
  */
 static __always_inline struct flow_home flow_home(const struct settings *settings, __u64 salt, __u8 family,
 						  const __be32 *client, __be16 port, __u8 protocol)
@@ -180,7 +181,10 @@ static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16
 	const __u64 each = 0x0001000100010001ULL;
 	__u64 ways = 0;
 
-	/* For speed, compare four tags at once. As a side effect, the slot after a true match may also match. */
+	/*
+	 * For speed, compare four tags at once. This can give a false match in the slot after a true match, so the
+	 * result lists only candidates.
+	 */
 #pragma unroll
 	for (int i = 0; i < 8; i++) {
 		__u64 differences = four[i] ^ tag * each;

@@ -73,7 +73,10 @@ __noinline int fix_checksum(hook_context *context, struct packet *packet, __u32 
 	if (bpf_l4_csum_replace(context, offset, 0, address_delta, flags | BPF_F_PSEUDO_HDR) ||
 	    bpf_l4_csum_replace(context, offset, 0, header_delta, flags))
 		return 0;
-	/* IPv6 has no header checksum to offset the address change, so skb->csum must be adjusted by hand. */
+	/*
+	 * In IPv4, the new header checksum cancels out the address change in skb->csum. IPv6 has no header checksum, so
+	 * adjust skb->csum by hand.
+	 */
 	if (v6)
 		hook_update_checksum(context, address_delta);
 	return 1;
@@ -107,8 +110,8 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 	if (options && bpf_skb_adjust_room(context, -options, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO))
 		return false;
 	/*
-	 * Zero the old IP header to remove it from skb->csum. An IPv4 header already sums to zero, so it needs this
-	 * only if its options were just removed.
+	 * Zero the old IP header to remove it from skb->csum. Skip an intact IPv4 header, which already sums to zero.
+	 * An IPv4 header whose options were just removed no longer sums to zero.
 	 */
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :

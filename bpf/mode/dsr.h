@@ -23,8 +23,8 @@
 #include "select/listener.h"
 
 /*
- * The assumed size of the initial TCP window, in bytes. The handshake's final ACK may be lost, so any segment in this
- * window also completes the handshake.
+ * The assumed size of the initial TCP window, in bytes. Any client segment within this window completes the handshake,
+ * because the client's first ACK may have been lost.
  */
 #define FIRST_WINDOW 65536
 
@@ -46,11 +46,11 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * A client may reach the same target through two VIPs, from the same port. Make the VIP part of the flow's
-	 * identity, so that the second flow is not refused as a duplicate.
+	 * A client may open two flows from one port to the same target, through two VIPs. SOURCE_VIP makes the VIP part
+	 * of a flow's identity, so that the second flow is not refused as a duplicate of the first.
 	 */
 	flow->source = SOURCE_VIP;
-	flow->answered = ANSWERED_UNPROVEN; /* Weir sees no replies in DSR, so a timeout is not a target failure */
+	flow->answered = ANSWERED_UNPROVEN; /* DSR replies bypass Weir, so the target may have answered */
 	flow->syn_time = 0;
 	if (tcp && flow->state == FLOW_SYN_SENT)
 		flow->acknowledgment = bpf_ntohl(tcp->seq) + 1;

@@ -21,8 +21,8 @@
 #include "mode/source_port.h"
 
 /*
- * The smallest path MTU that Weir reports to a target in full NAT. Clients share a source address, so one client's tiny
- * MTU would slow them all (RFC 1191 section 6.2).
+ * The smallest path MTU that Weir reports to a target in full NAT. The target caches one MTU per address, and clients
+ * share a NAT source address. So one client's tiny MTU would slow them all (RFC 1191 section 6.2).
  */
 #define SHARED_MTU_MIN 1280
 
@@ -54,9 +54,9 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * A target on this host needs source NAT only if the client's address equals the target's. Such a client also
-	 * runs on this host. If the VIP fails over, its packets go to a peer and come back with a local source address.
-	 * Without source NAT, the kernel would drop them as spoofed.
+	 * A target on this host needs source NAT only for a local client that has the same address as the target. After
+	 * a VIP failover, that client's packets go to the peer, which forwards them back here. Without source NAT, they
+	 * would arrive with our own address as their source, and the kernel would drop them as spoofed.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
 		/* A loopback client's packets never leave this host, so that client needs no source NAT. */
@@ -95,7 +95,7 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	/* Use the VIP as the source address if the target is in the VIP's subnet or on this host. */
 	if (!crosses &&
 	    (is_in_network_of(target, entry->addresses.vip) ||
-	     /* The source address normally comes from the route to the target, but a local target has no such route. */
+	     /* A local target needs the VIP, because it has no route from which to take a source address. */
 	     (may_be_local && is_on_this_host((struct target *)target))) &&
 	    /* A wildcard listener accepts any destination, so check that the address belongs to this host. */
 	    (service->flags & SERVICE_HAS_VIP || is_own_address(flow->family, entry->addresses.vip))) {
@@ -108,8 +108,8 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 }
 
 /*
- * Builds the lookup key for a reply in full NAT. The reply lacks the client's address, so the flow is found by its NAT
- * port. Returns false if no flow uses that port.
+ * Builds the flow table key for a reply in full NAT. The key needs the client's address, which the reply lacks. So the
+ * address is copied from the flow that uses the reply's NAT port. Returns false if there is no such flow.
  *
  * No lock is needed: if another CPU removes the flow meanwhile, the key just matches nothing.
  */
@@ -185,8 +185,8 @@ static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const
 /*
  * Lets a half-open flow survive one RST from its client. Returns true if the flow is kept.
  *
- * If the target has a stale connection from the same NAT port, it answers the SYN with a plain ACK. The client then
- * sends an RST, and repeats its SYN.
+ * An RST does not always mean that the client has given up. If the target has a stale connection from the same NAT
+ * port, it answers the SYN with a plain ACK. The client then sends an RST, and repeats its SYN.
  */
 static __always_inline bool full_nat_outlives_reset(const struct packet *packet, struct flow_entry *entry)
 {
@@ -194,8 +194,8 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 	    entry->flow.answered & ANSWERED_RESET)
 		return false;
 	/*
-	 * The RST clears the target's stale connection from this NAT port. Keep the flow, so that the client's next SYN
-	 * uses the cleared port.
+	 * The target has a stale connection on this NAT port, and the client's RST will close it. Keep the flow, so
+	 * that the client's next SYN uses the same port, which is then free.
 	 */
 	entry->flow.answered |= ANSWERED_RESET;
 	record_write(entry, HALF_OPEN);
@@ -213,8 +213,8 @@ static __always_inline bool full_nat_may_reach_earlier(const struct packet *pack
 }
 
 /*
- * Handles a FIN. If the target closes first, its socket enters TIME-WAIT, so warn the port allocator about reusing this
- * flow's port.
+ * Handles a FIN. If the target closes first, its socket enters TIME-WAIT. Record that, so that this flow's NAT source
+ * port is not reused too early.
  */
 static __always_inline void full_nat_note_fin(hook_context *context, const struct packet *packet, struct flow *flow,
 					      enum direction direction, bool acknowledges_fin)

@@ -52,7 +52,8 @@ static __always_inline bool mode_can_answer(__u32 flags, const struct target *ta
 }
 
 /*
- * Initializes a new flow as MODE_NAT; mode_choose() may change the mode later. Also records a FIN in the first packet.
+ * Initializes a new flow as MODE_NAT; mode_choose() may change the mode later. If the flow's first packet is a FIN,
+ * records that too.
  */
 static __always_inline void mode_begin(hook_context *context, const struct packet *packet, struct flow_entry *entry)
 {
@@ -158,7 +159,7 @@ static __always_inline int mode_reserve_source(hook_context *context, struct scr
 	return port_allocate(scratch, tcp ? bpf_ntohl(tcp->seq) : 0, settings);
 }
 
-/* Picks a candidate NAT source port, or 0 on failure. The caller must check that the port is free. */
+/* Sets the flow's NAT source port to a candidate, or to 0 on failure. The caller must check that the port is free. */
 static __always_inline void mode_guess_source(struct flow_entry *entry, const struct settings *settings)
 {
 	entry->flow.source_port = bpf_htons(first_source_port(&entry->flow, settings));
@@ -201,8 +202,8 @@ static __always_inline bool mode_confirmed_needs_probe(hook_context *context, st
 
 /*
  * Whether Weir must check that the target's socket is still open before it forwards this packet. If the socket is gone,
- * the packet could open a new connection with a forged PROXY header; see mode/proxy_guard.h. For half-open or
- * replicated flows only.
+ * a replayed SYN cookie could open a new connection with a forged PROXY header; see mode/proxy_guard.h. For half-open
+ * or replicated flows only.
  */
 static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, struct scratch *scratch)
 {
@@ -223,7 +224,7 @@ static __always_inline bool mode_holds_segments(const struct flow *flow)
 	return header_is_pending(flow) && (flow->answered & (ANSWERED_HEADER | ANSWERED_DELIVERED)) == ANSWERED_HEADER;
 }
 
-/* Whether this flow record can serve only one connection. */
+/* Whether a client that reconnects from the same port needs a new flow record, instead of reusing this one. */
 static __always_inline bool mode_is_single_use(const struct flow *flow)
 {
 	return flow->mode & (MODE_FULL_NAT | MODE_PROXY);
@@ -246,7 +247,10 @@ static __always_inline bool mode_repeats(const struct flow *opened, const struct
 	       (!(flow->mode & MODE_PROXY) || first_sequence(opened) == first_sequence(flow));
 }
 
-/* Whether this packet could end up in an older connection that used the same NAT port. If so, it must be dropped. */
+/*
+ * Whether the target could mistake this packet for part of an older connection from the same NAT port. If so, the
+ * packet must be dropped.
+ */
 static __always_inline bool mode_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {
 	return !mode_proxies_handshake(flow) && full_nat_may_reach_earlier(packet, flow);

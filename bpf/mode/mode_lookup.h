@@ -68,8 +68,8 @@ static __always_inline bool mode_hands_over_listener(const struct service *servi
 }
 
 /*
- * Whether a packet of a half-open flow must be passed to the SYN proxy (weir_hello). This function ignores the
- * listener's settings, because they may have changed since the flow began.
+ * Whether a packet of a half-open flow must be passed to the SYN proxy (weir_hello). This checks the flow instead of
+ * its listener, because the listener may have gained or lost SNI routes since the flow began.
  */
 static __always_inline bool mode_hands_over_flow(const struct packet *packet, const struct flow *flow,
 						 enum direction direction)

@@ -58,8 +58,8 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 }
 
 /*
- * Returns a dummy value that depends on the fields copied from the flow. Passing it to flow_is_unchanged() forces the
- * CPU to finish the copy before that check.
+ * Returns a dummy value computed from the fields that were copied from the flow. Pass it to flow_is_unchanged(). The
+ * data dependency acts as a read barrier: the CPU must finish the copy before that check.
  */
 static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {
@@ -164,8 +164,8 @@ static __always_inline bool mode_apply(hook_context *context, struct scratch *sc
 /* The following functions are for ICMP errors. */
 
 /*
- * Prepares the translation of an ICMP error. Weir lowers a SYN's sequence number to make room for the PROXY header. An
- * error about that SYN must show the original number.
+ * Prepares the translation of an ICMP error. If the error quotes a SYN, the SYN's original sequence number must be
+ * restored. Weir had lowered that number to make room for the PROXY header.
  */
 static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum direction direction)
 {
@@ -181,7 +181,8 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
 static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
 {
 	/*
-	 * Flows translated between IPv4 and IPv6 are exempt from SHARED_MTU_MIN, because IPv6 has its own minimum MTU.
+	 * The lower limit SHARED_MTU_MIN does not apply to flows translated between IPv4 and IPv6, because IPv6 has its
+	 * own minimum MTU.
 	 */
 	return !to_target || (rewrite->mode & (MODE_FULL_NAT | MODE_CROSS_FAMILY)) != MODE_FULL_NAT ||
 	       mtu >= SHARED_MTU_MIN;

@@ -17,7 +17,10 @@
  */
 static __always_inline bool nat_can_answer(const struct target *target, const __be32 *client)
 {
-	/* A target with the client's own address would deliver the replies to itself, bypassing Weir. */
+	/*
+	 * A loopback client needs a loopback target. Any other client must not have the target's address, or the target
+	 * would deliver the replies to itself, bypassing Weir.
+	 */
 	return address_is_loopback(target->family, client) ? address_is_loopback(target->family, target->address) :
 							     !same_address(target->address, client);
 }
@@ -61,8 +64,8 @@ static __always_inline void nat_icmp_rewrite(struct rewrite *rewrite, const stru
 }
 
 /*
- * Records a client's FIN on a flow that is not established yet. Returns true if a FIN was recorded. Without the record,
- * the flow would later be established as if the client had never closed.
+ * Records a client's FIN on a flow that is not established yet, so that the FIN still counts once the flow is
+ * established. Returns true if a FIN was recorded.
  */
 static __always_inline bool nat_note_early_fin(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry)

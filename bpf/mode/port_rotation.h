@@ -24,8 +24,8 @@
 #include "select/load.h"
 
 /*
- * Returns the nth NAT source port in host byte order, or 0 if there is none. If another node owns that port, returns
- * one of ours nearby.
+ * Returns the NAT source port at this offset, in host byte order, or 0 if there is none. The nodes of a cluster divide
+ * the ports among themselves. If the port is another node's, returns one of ours nearby.
  */
 static __always_inline __u32 source_port_at(__u32 offset, const struct settings *settings)
 {
@@ -56,8 +56,9 @@ static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 	const __u32 mask = covering_mask(last + 1) >> 1;
 
 	/*
-	 * The hash is a permutation only on a power-of-two range, so each round hashes only 0 to "mask". The round then
-	 * mirrors the whole range (n becomes last - n), so that the next round hashes the remaining numbers.
+	 * Each round shuffles only the numbers 0 to "mask", because the hash is a permutation only on a power-of-two
+	 * range. To reach the numbers above "mask" too, each round ends by reversing the whole range (n becomes last -
+	 * n).
 	 */
 #pragma unroll
 	for (int round = 0; round < 4; round++) {
@@ -69,8 +70,8 @@ static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 }
 
 /*
- * Returns the port to try first for a new flow, or 0. The counter needs no atomic update: if two CPUs propose the same
- * port, only one of them can reserve it.
+ * Returns the source port to try first for a new flow, or 0 if it finds none. TCP ports are derived from a counter,
+ * which needs no atomic update: if two CPUs propose the same port, only one of them can reserve it.
  */
 static __always_inline __u32 first_source_port(const struct flow *flow, const struct settings *settings)
 {

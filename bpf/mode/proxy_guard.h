@@ -43,8 +43,8 @@
 #define FIN_WAIT_SECONDS 55 /* a target keeps its socket at least this long after its FIN (Linux's default is 60 s) */
 
 /*
- * Wait at most 1/10 s for the target to answer a probe, because the answer may go to another node and never arrive
- * here.
+ * Before taking over a peer's flow, Weir asks the target whether the connection still exists. It waits at most 1/10 s,
+ * because the answer may go to another node.
  */
 #define GUARD_TIMEOUT_DIVISOR 10
 
@@ -68,16 +68,17 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
 	/*
-	 * The target's socket can time out FIN_WAIT_SECONDS after its FIN. In this state we don't know when that FIN
-	 * was sent, so count from the start of the flow to be safe.
+	 * The target's socket can time out FIN_WAIT_SECONDS after its FIN. A flow in FLOW_GUEST_CLOSING does not record
+	 * when that FIN was sent, so count from the start of the flow to be safe.
 	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
 	/*
-	 * Both ends have sent a FIN. Block further data if the target's socket may be gone. For example, a new SYN from
-	 * the client (FLOW_REOPENING) may have ended the socket's TIME-WAIT.
+	 * Both ends have sent a FIN. If the target's socket may be gone, block further data, which could open a new
+	 * connection there. For example, a new SYN from the client (FLOW_REOPENING) may have ended the socket's
+	 * TIME-WAIT.
 	 */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
 	    (!(flow->answered & GUARD_FIN_TRUSTED) || flow->flags & (FLOW_CLOSED_BY_TARGET | FLOW_REOPENING)))
@@ -113,9 +114,9 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
-		 * Trust the first FIN if we know its sequence number, because we can then recognize the target's ACK of
-		 * it. If the target closed first, we do not need the number: its socket stays in TIME-WAIT, which keeps
-		 * the client from reopening the connection without a SYN.
+		 * This is the client's first FIN. Mark it as trusted if we know its sequence number, because we can
+		 * then recognize the target's ACK of it. Also trust it if the target closed first: the target's socket
+		 * then stays in TIME-WAIT, so a replayed SYN cookie cannot open a new connection.
 		 */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
@@ -148,20 +149,24 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 
 /*
  * Before taking over a peer's flow, this node asks the target whether the connection still exists. Returns true while
- * waiting for the answer. The first call starts the timeout.
+ * waiting for the answer. The wait begins at the first call, and has a time limit.
  */
 static __always_inline bool shadow_awaits_reply(struct flow_entry *entry, const struct settings *settings)
 {
 	struct flow *flow = &entry->flow;
 
-	/* An old flow's SYN cookie has expired and cannot open a new connection, so no probe is needed. */
+	/*
+	 * Once the target's SYN cookie has expired, the client cannot replay it to forge a PROXY header. So an old flow
+	 * does not have to wait.
+	 */
 	if (age_seconds(flow, settings) >= TARGET_COOKIE_SECONDS)
 		return false;
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Nonzero means "probe sent". Later, this field is read as the time of the target's FIN. 1 is the earliest
-	 * possible time, so Weir will block packets too early rather than too late.
+	 * Any nonzero value records that the probe was sent. But the guard later reads this field as the time of the
+	 * target's FIN, and blocks the client some time after that. So use 1, the earliest time: blocking too early is
+	 * safer than too late.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();

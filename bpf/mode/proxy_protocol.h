@@ -67,8 +67,8 @@ static __always_inline __u32 header_shift_packet(hook_context *context, const st
 }
 
 /*
- * Restores the client's original sequence number inside an ICMP error. Returns the checksum delta. The client would
- * ignore an error that quotes the wrong number.
+ * Weir shifts the client's sequence number to make room for the PROXY header. This function undoes the shift in the
+ * packet that an ICMP error quotes, or the client would ignore the error. Returns the checksum delta.
  */
 static __always_inline __u32 header_shift_quote(hook_context *context, const struct quote *quote,
 						const struct rewrite *rewrite)

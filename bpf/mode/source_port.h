@@ -24,15 +24,17 @@
 
 /*
  * The maximum number of source ports to try for a new flow. It is high because a busy target can have most ports in
- * TIME-WAIT. The target accepts a SYN from such a port only if its sequence number is ahead of the old connection's,
- * which happens at most half the time.
+ * TIME-WAIT. The target accepts a SYN from such a port only if the SYN's sequence number is ahead of the old
+ * connection's. For a random sequence number, that chance is at most 50%.
  */
 #define PORT_TRIES 64
 #define FRESH_TRIES 8 /* after this many tries, settle for a recently used port */
 #define FLOOD_SAMPLE 16 /* assume a SYN flood if this many of the tried ports belong to half-open flows */
 #define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* the ports to try per NAT source address */
 #define RESERVE_TRIES 4
-/* After this much idle time, a half-open flow can lose its source port to any new client. */
+/*
+ * Once a half-open flow has been idle this long, a new client may take its source port without passing a SYN challenge.
+ */
 #define HANDSHAKE_SECONDS 2
 
 /* A return value: the client gets no source port until it passes a SYN challenge (see flow/syn_challenge.h). */
@@ -46,8 +48,8 @@ enum port_cost {
 	PORT_FRESH,
 	PORT_CLOSED, /* the port belongs to a closed connection whose flow has not expired yet */
 	/*
-	 * The port is in TIME-WAIT. Reusing it means disabling TCP timestamps, or the target might reject the SYN as
-	 * old.
+	 * The port is in TIME-WAIT on the target. To reuse it, Weir must remove the SYN's TCP timestamp, which the
+	 * target might otherwise reject as too old.
 	 */
 	PORT_TIME_WAIT,
 	/* The target's TIME-WAIT socket may reject the SYN, so the client may have to retransmit it. */
@@ -80,9 +82,8 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 }
 
 /*
- * Returns the cost of reusing a source port that may still be in TIME-WAIT on the target. The new SYN needs a higher
- * sequence number than the old connection. The slot stores the old sequence number only approximately, so we add a
- * margin.
+ * Rates how safe it is to reuse a source port that may still be in TIME-WAIT on the target. The new SYN needs a higher
+ * sequence number than the old connection. The old number is stored only approximately, so we add a margin.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
@@ -93,8 +94,9 @@ static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u3
 	if (!is_in_time_wait(slot, settings))
 		return PORT_FRESH;
 	/*
-	 * "ahead" is the new sequence number minus the old connection's, in steps of 128 MiB. Require two steps,
-	 * because the old connection may have sent more data after its number was stored.
+	 * A TIME-WAIT socket accepts a SYN whose sequence number is ahead of the old connection's. "ahead" is that
+	 * lead, in units of 128 MiB. Require 2 units, because the old connection may have sent more data after its
+	 * number was stored.
 	 */
 	return ahead >= 2 && ahead < TIME_WAIT_SEQUENCES / 2 ? PORT_TIME_WAIT : PORT_MAY_COLLIDE;
 }
@@ -121,8 +123,10 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 }
 
 /*
- * Whether replies to this NAT source port could be mistaken for requests to a listener. Call this only for a port that
- * some listener uses: any port outside the listeners' port ranges is assumed to collide with a single-port listener.
+ * Whether replies to this NAT source port could be mistaken for requests to a listener.
+ *
+ * The caller must have checked that some listener uses the port. So if the port is in no listener's port range, it
+ * belongs to a single-port listener, which always counts as a collision.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -131,8 +135,8 @@ __noinline bool collides_with_listener(struct flow_entry *entry)
 	if (!entry || !may_be_in_range(entry->flow.source_port))
 		return true;
 	/*
-	 * Source NAT must avoid a listener's port range, but doing so on every address could leave too few ports. So
-	 * avoid the range only if the NAT source address is the listener's VIP.
+	 * The port may be in a listener's port range. Report a collision only if that listener also listens on the NAT
+	 * source address. Ruling out the whole range on every address could leave too few NAT ports.
 	 */
 	source_address(source, &entry->flow, entry->addresses.vip, 4);
 	return listener_at(source, entry->flow.source_port, entry->flow.protocol, translated_family(&entry->flow));
@@ -220,11 +224,11 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
  * Tries to free a NAT source port by evicting the flow that holds it.
  *
  * most: the highest eviction cost to accept; see holder_cost().
- * id:   NO_FLOW if the port is for a new connection. Otherwise, the id of a flow that is being imported from a
- *       peer or during an upgrade.
+ * id:   NO_FLOW if the port is for a new connection. Otherwise, the id of a flow that is being imported from
+ *       a peer or during an upgrade.
  *
- * An imported flow cannot choose another port. So for an import, the cost limit protects only established flows,
- * and any other holder is evicted.
+ * An imported flow cannot choose another port. So it evicts a holder that is not established, whatever the
+ * cost.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -241,8 +245,8 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the flow's NAT source address is its VIP. If so, the caller must set flow.source to SOURCE_VIP, or lookups
- * will miss the flow.
+ * Whether the flow's NAT source address equals its VIP. Lookups expect such a flow to have flow.source == SOURCE_VIP,
+ * so the caller must then set that value.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {

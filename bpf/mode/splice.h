@@ -51,8 +51,8 @@ static __always_inline bool is_binding(const struct flow *flow)
 }
 
 /*
- * Whether the packet belongs to a handshake that the SYN proxy (weir_hello) handles, so that the caller can skip the
- * packet.
+ * Whether the packet belongs to a handshake that the SYN proxy (weir_hello) handles. Normal handshake tracking must
+ * ignore such a packet.
  */
 static __always_inline bool splice_ignores(const struct packet *packet, const struct flow *flow,
 					   enum direction direction)

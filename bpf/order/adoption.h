@@ -111,8 +111,8 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * For UDP, this union holds udp_timeout if the flow is half-open, and otherwise target_checked. An older Weir
-	 * may have left those unset, so reset them.
+	 * flow.acknowledgment is part of a union. A half-open UDP flow uses it as udp_timeout, and other UDP flows as
+	 * target_checked. An older Weir may have left those two unset, so initialize them instead of copying them.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

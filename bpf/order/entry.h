@@ -54,8 +54,9 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 }
 
 /*
- * Whether Weir chose a random value that helps to identify this connection. Full NAT chooses a source port. The SYN
- * proxy, which sets flow->scales, chooses a sequence offset.
+ * Whether the flow has a random value that tells it apart from earlier connections from the same client port. That
+ * value is the source port in full NAT, or the sequence offset with the SYN proxy. Nonzero flow->scales indicates the
+ * SYN proxy.
  */
 static __always_inline bool has_random_translation(const struct flow *flow)
 {
@@ -66,31 +67,31 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 #define MAX_REPORT_DELAY_SECONDS 5
 
 /*
- * Whether a peer's report of a FIN or RST applies to this flow. If the reported connection is older than this flow, it
- * was an earlier connection from the same port.
+ * Whether a peer's report of a FIN or RST applies to this flow. It does not apply if the reported connection is older
+ * than this flow, because that is an earlier connection from the same port.
  *
- * The ages are compared with a margin for replication delay. The margin is wider for flows whose close cannot be
- * detected by keepalive probes.
+ * The ages are compared with a margin for replication delay.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)
 {
 	/*
-	 * A DSR flow that was taken over from a peer gets the wider time margin, because keepalive probes cannot detect
-	 * its close. This is safe: such a flow is still forwarded if it is wrongly marked as closed.
+	 * For a DSR flow that was taken over from a peer, keepalive probes cannot detect the close. So use the wide
+	 * margin, which accepts more of the peer's close reports. This is safe: such a flow is still forwarded if it is
+	 * wrongly marked as closed.
 	 */
 	bool is_inherited_dsr = flow->mode & MODE_DSR && flow->probes & PROBE_INHERITED;
 	/*
 	 * In full NAT with BGP, keepalive probes cannot detect a close, because their answers are routed to the peer.
-	 * So use the wide margin. Confusion with an earlier connection is unlikely, because it would need the same
-	 * random port or sequence offset.
+	 * So accept the peer's report of the close with the wider time margin. A report about an earlier connection is
+	 * unlikely to match, because it would need the same random port or sequence offset.
 	 */
 	__u32 margin = is_inherited_dsr || has_random_translation(flow) ? MAX_REPORT_DELAY_SECONDS * settings->hz :
 									  settings->hz / 2;
 
 	/*
-	 * With the 0.5 s margin, a peer's valid report of a closed connection is sometimes rejected. Keepalive probes
-	 * then detect the close later.
+	 * If replication takes longer than the 0.5 s margin, a peer's valid report of a closed connection may be
+	 * rejected. Keepalive probes then detect the close later.
 	 */
 	return order->age <= elapsed(flow->created, now) + margin;
 }

@@ -33,8 +33,8 @@ static __always_inline bool may_be_same_age(const struct flow_order *order, cons
 /*
  * Whether we saw the client close a DSR connection that the peer still considers open.
  *
- * If so, this node must keep the flow until the peer learns of the close. Plain NAT needs no such check, because the
- * peer detects the close with a keepalive probe.
+ * If so, this node must not hand the flow over until the peer learns of the close. Plain NAT needs no such check,
+ * because the peer detects the close with a keepalive probe.
  */
 static __always_inline bool peer_missed_close(const struct flow_order *order, const struct flow *flow,
 					      const struct flow_entry *entry, const struct settings *settings)
@@ -47,8 +47,8 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
  * Whether we have already seen this full NAT connection close. If so, the caller must ignore the peer's report that it
  * is open.
  *
- * The peer's copy of the flow has the same NAT port as ours. Storing it would evict ours before the peer learns of the
- * close.
+ * Otherwise the reported flow would evict our closed flow, which has the same NAT port, before we have told the peer
+ * about the close.
  */
 static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
 					    const struct settings *settings)
@@ -67,7 +67,7 @@ static __always_inline bool is_closing_here(const struct flow_order *order, stru
  * Picks the owner when both this node and a peer have the same flow. Normally, the node that saw the latest packet
  * wins. Timestamps are coarse, so this node also wins if it saw a packet in the last two seconds.
  *
- * Returns ORDER_KEPT if this node wins. Otherwise ends the local flow if give_up is set.
+ * Returns ORDER_KEPT if this node wins. If the peer wins and give_up is set, ends the local flow.
  */
 __noinline enum order_result resolve_ownership(struct flow_order *order, struct flow_entry *entry, bool give_up)
 {
@@ -204,9 +204,8 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * When traffic moves to this node, a connection's packets can arrive before the peer's copy of its flow. In that case,
- * take ownership as soon as the copy arrives. Those packets may have closed the connection, and the peer might
- * otherwise never find out.
+ * Takes over a peer's flow if the connection's packets reached this node before the flow's replica did. Those packets
+ * may have closed the connection. Without the takeover, the peer might never learn of the close.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

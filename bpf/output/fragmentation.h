@@ -33,15 +33,18 @@ static __always_inline bool is_being_split(const hook_context *context)
 }
 
 /*
- * Lowers gso_size so that the TCP segments fit the MTU. BPF cannot set gso_size directly, so we use a side effect of
- * bpf_skb_adjust_room().
+ * Lowers gso_size so that the TCP segments fit the MTU. BPF cannot set gso_size directly, but growing the packet with
+ * bpf_skb_adjust_room() lowers it.
  */
 static __always_inline bool shrink_segments(hook_context *context, const struct packet *packet, __u32 mtu)
 {
 	__u32 headers = packet->transport - packet->network + packet->transport_length;
 	int excess = min_u32(headers + packet->gso_size - mtu, ADJUST_ROOM_MAX);
 
-	/* Inserting bytes lowers gso_size by the same amount. The second call removes the bytes, but keeps gso_size. */
+	/*
+	 * Lower gso_size through a side effect: when bytes are inserted, the kernel lowers gso_size by the same amount.
+	 * The second call removes the bytes again, but keeps the lower gso_size.
+	 */
 	return mtu > headers && !bpf_skb_adjust_room(context, excess, BPF_ADJ_ROOM_NET, 0) &&
 	       !bpf_skb_adjust_room(context, -excess, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO);
 }
@@ -61,7 +64,8 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
 	/*
-	 * Make the packet look like a fragment, so that our XDP program leaves it alone when we re-inject it.
+	 * Our XDP program must leave this packet alone when we re-inject it. That program passes all fragments on, so
+	 * make the packet look like a fragment.
 	 *
 	 * Marking the packet in skb->cb is not enough: generic XDP runs before TC, and cannot read skb->cb.
 	 */

@@ -152,8 +152,8 @@ __noinline bool guard_refuses(hook_context *context, struct packet *packet)
 		return false;
 	}
 	/*
-	 * This filter protects the targets from outside hosts, so it allows traffic between targets. It also skips
-	 * targets that run on this host, because the host's firewall protects them.
+	 * Filter only packets from outside hosts to targets, not traffic between targets. Packets to a target on this
+	 * host are not filtered either, because the host's firewall protects that target.
 	 */
 	if (!is_target_host(packet->family, packet->key.destination) ||
 	    is_own_address(packet->family, packet->key.destination) || is_from_target_host(context, packet))

@@ -127,8 +127,8 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 	const struct settings *settings = settings_find();
 
 	/*
-	 * Retry if forwarding is off. A full NAT host may turn it off on purpose, to keep clients from reaching the
-	 * targets directly.
+	 * If IP forwarding is off, retry with a dummy interface that has it on. A full NAT host may turn forwarding off
+	 * on purpose, to keep clients from reaching the targets directly.
 	 */
 	if (result != BPF_FIB_LKUP_RET_FWD_DISABLED || !settings->route_interface)
 		return result;
@@ -136,7 +136,10 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 	return bpf_fib_lookup(context, fib, sizeof(*fib), 0);
 }
 
-/* Whether the NAT source address belongs to this host. Also returns true for an unroutable address. */
+/*
+ * Whether the NAT source address belongs to this host. Also returns true for an unroutable address, because the route
+ * lookup gives the same result for both.
+ */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
 	struct bpf_fib_lookup fib = {};
@@ -273,8 +276,8 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 }
 
 /*
- * A cached next hop towards clients, shared by many flows. Readers take no lock: they copy the entry and compare its
- * hash with the hash stored in the flow.
+ * A cached next hop towards clients, shared by many flows. Readers take no lock. To detect an overwritten entry, they
+ * copy it and compare its hash with the hash stored in the flow.
  *
  * The stored hash is XORed with the client's address and port, so the comparison also fails if the flow record was
  * reused for another client.

@@ -21,8 +21,8 @@ static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {
 	/*
-	 * Packets like these are normally left to the kernel. But it would look for a link-local target on the incoming
-	 * interface, so they must be dropped.
+	 * Weir normally lets the kernel forward packets that are too big or have a VLAN tag or IP options. Here it must
+	 * drop them, because the kernel would look for the link-local target on the incoming interface.
 	 */
 	if (exceeds_mtu(packet, hop->mtu) || has_inner_vlan_tag(packet) || packet->flags & PACKET_OPTIONS)
 		return REASON_LINK_UNREACHABLE;
@@ -85,11 +85,11 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 }
 
 /*
- * Whether a reply's NAT is postponed until egress. The kernel then sees the target's real address, and can send ICMP
- * errors to it.
+ * Whether a reply enters the kernel's stack untranslated, and gets its NAT at egress. Postponing the NAT lets the
+ * kernel see the target's real address, and send ICMP errors there.
  *
- * NAT must also wait if the VIP is assigned to this host. The translated reply comes from the VIP, and the kernel drops
- * incoming packets from its own addresses.
+ * NAT is always postponed if the VIP is assigned to this host. A translated reply comes from the VIP, and the kernel
+ * drops incoming packets from its own addresses.
  */
 static __always_inline bool is_translated_at_egress(const struct packet *packet, const struct rewrite *rewrite,
 						    const struct hop *hop)

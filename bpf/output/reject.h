@@ -219,7 +219,9 @@ struct answer_tag {
 	__u16 tag;
 };
 
-/* Pops a VLAN tag if it would prevent resizing the packet. The caller must restore it from *popped. */
+/*
+ * Pops a VLAN tag if it would prevent resizing the packet. Saves the tag in *popped, and the caller must push it back.
+ */
 static __always_inline bool answer_untag(hook_context *context, struct answer_tag *popped)
 {
 	const struct ethhdr *ethernet = packet_at(context, 0, sizeof(*ethernet) + sizeof(struct vlan_header));
@@ -230,8 +232,8 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 	popped->protocol = context->vlan_present ? context->vlan_proto : ethernet->h_proto;
 	popped->tag = context->vlan_present ? context->vlan_tci : bpf_ntohs(inside->tag);
 	/*
-	 * One pop is enough for two tags: the kernel moves the inner tag to the skb's metadata, where it does not
-	 * prevent resizing.
+	 * Even if the frame has two VLAN tags, removing the outer one is enough. The kernel then moves the inner tag to
+	 * the skb's metadata, where it does not prevent resizing the packet.
 	 */
 	return !bpf_skb_vlan_pop(context);
 }
@@ -239,8 +241,8 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 /*
  * Makes room for a reply of "length" bytes, not counting the Ethernet header.
  *
- * A pending checksum offload would corrupt the reply. The kernel cancels the offload when the old headers are removed,
- * so we allocate extra bytes and then cut those headers off.
+ * A pending checksum offload would corrupt the reply. Removing the old headers makes the kernel cancel that offload. So
+ * make the packet HEADERS_MAX bytes too long, and then remove that many bytes from the front.
  */
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
@@ -288,7 +290,8 @@ __noinline int answer_send(hook_context *context, __u32 length)
 }
 
 /*
- * Turns a TCP segment of a deleted flow into an RST, and forwards a copy to the receiver. The caller resets the sender.
+ * Turns a TCP segment of a deleted flow into an RST, and forwards a copy to the segment's destination. The caller sends
+ * another RST back to the segment's source.
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {
@@ -306,15 +309,12 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 	return 0;
 }
 
-/*
- * Returns the MTU to report to the sender. For IPv6 it is never below 1280. An IPv6 sender on this host always gets
- * 1280, because Linux may ignore a higher value.
- */
+/* Returns the MTU to report to the sender. For IPv6 it is never below 1280. */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {
 	/*
-	 * Linux shrinks a local client's packets only if the reported MTU is below the MTU of the VIP's interface. So
-	 * report the minimum MTU to local IPv6 clients.
+	 * For a client on this host, Linux ignores a reported MTU unless it is below the MTU of the VIP's interface. To
+	 * be safe, report the minimum MTU to local IPv6 clients.
 	 */
 	return packet->family == FAMILY_V6 && (packet->interface == LOOPBACK_INTERFACE || hop->mtu < IPV6_MINIMUM_MTU) ?
 		       IPV6_MINIMUM_MTU :

@@ -7,8 +7,8 @@
 #include "output/obstacle.h"
 
 /*
- * Marks a packet as already translated, so that the egress program can skip it. The mark does not survive the IP stack
- * or a qdisc.
+ * Marks a packet as already translated, so that the egress program can skip it. The mark is stored in skb->cb, so it is
+ * lost if the packet passes through the IP stack or a qdisc.
  */
 #define SENT_MARK_0 0x77656972
 #define SENT_MARK_1 0xffffffff /* cannot occur by accident: the IP stack stores only small numbers in cb[1] */
@@ -71,7 +71,10 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
 		count_reason(REASON_NO_ROUTE); /* the route was removed after the packet's earlier route lookup */
 		return rewrite->mode & MODE_CROSS_FAMILY ? TC_ACT_SHOT : TC_ACT_UNSPEC;
 	}
-	/* Without an explicit next hop, the kernel would route the packet as if this host had generated it. */
+	/*
+	 * Pass the next hop explicitly. Otherwise the kernel would route the packet as locally generated instead of
+	 * forwarded, and might choose a different route.
+	 */
 	next.nh_family = fib.family;
 	__builtin_memcpy(next.ipv6_nh, fib.ipv6_dst, sizeof(next.ipv6_nh));
 	/* The kernel queues up to unres_qlen_bytes of packets for an unresolved neighbour, and drops the rest. */
@@ -82,8 +85,8 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
  * Whether Linux would accept this packet only on the loopback interface. Examples are packets to ::1 and packets with a
  * local source address.
  *
- * Packets translated between IPv4 and IPv6 also go through loopback. The redirect clears any route that the kernel
- * attached for the old IP version.
+ * Packets translated between IPv4 and IPv6 are also redirected to loopback, because redirecting clears any route that
+ * the kernel attached for the old IP version.
  */
 static __always_inline bool needs_loopback(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {

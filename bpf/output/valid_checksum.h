@@ -74,7 +74,10 @@ __noinline bool complete_checksum(hook_context *context, struct packet *packet, 
 		return false;
 	if (check != pseudo && (check || !if_absent || !is_udp(packet)))
 		return true;
-	/* Compute the full checksum. Add the pseudo header, unless checksum offload has already done so. */
+	/*
+	 * Compute the full checksum. With checksum offload, the checksum field already holds the pseudo header's sum,
+	 * so add that sum only if the field is zero.
+	 */
 	check = ~checksum_fold((check ? 0 : pseudo) + (__u32)bytes_sum(context, packet->transport, length));
 	check = check ?: 0xffff;
 	return !bpf_skb_store_bytes(context, offset, &check, sizeof(check), BPF_F_RECOMPUTE_CSUM);

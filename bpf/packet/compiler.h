@@ -30,7 +30,8 @@ static __always_inline bool is_x86(void)
 /*
  * A cheap read barrier. Reads through the returned pointer happen after "value" has been loaded.
  *
- * Call this before testing "value", or the compiler may optimize the barrier away.
+ * Call this before comparing "value" with anything. After a comparison, the compiler may replace "value" with a
+ * constant, which defeats the barrier.
  */
 static __always_inline void *load_after(__u64 value, const void *pointer)
 {

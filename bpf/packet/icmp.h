@@ -111,7 +111,8 @@ static __always_inline enum reason parse_quote(hook_context *context, const stru
 }
 
 /*
- * Returns the offset of the TCP or UDP header inside an ICMP error. The BPF verifier needs the mask before Linux 6.2.
+ * Returns the offset of the TCP or UDP header inside an ICMP error. Before Linux 6.2, the BPF verifier needs the mask
+ * below to see that the offset is bounded.
  */
 static __always_inline __u32 quoted_transport(const struct quote *quote)
 {

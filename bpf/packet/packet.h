@@ -173,8 +173,8 @@ static __always_inline __u32 tcp_payload_length(const struct packet *packet, con
 }
 
 /*
- * Whether the destination MAC or IP address is broadcast or multicast. Also returns true if an external packet has a
- * loopback destination.
+ * Whether the destination MAC or IP address is broadcast or multicast. A packet from the network to a loopback address
+ * also counts, because Weir must not serve it either.
  */
 static __always_inline bool is_multicast(hook_context *context, const struct packet *packet)
 {

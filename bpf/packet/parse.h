@@ -247,7 +247,7 @@ static __always_inline bool is_plain_ipv4(const struct iphdr *ip)
 	       !is_loopback_net(ip->daddr);
 }
 
-/* Checks the IP version and rules out loopback addresses. As a shortcut, all of ::/32 counts as loopback. */
+/* Whether the IP version is 6 and neither address is loopback. As a shortcut, all of ::/32 counts as loopback. */
 static __always_inline bool is_plain_ipv6(const struct ipv6hdr *ip)
 {
 	return ip->version == 6 && ip->saddr.in6_u.u6_addr32[0] && ip->daddr.in6_u.u6_addr32[0];
@@ -318,7 +318,8 @@ static __always_inline bool has_plain_headers(const void *frame, enum family fam
 	struct packet packet = {};
 
 	/*
-	 * Return false for loopback addresses too, because such packets must go through the checks in output/guard.h.
+	 * These checks also reject loopback addresses, because such packets must go through the filter in
+	 * output/guard.h.
 	 */
 	if (!(family == FAMILY_V4 ? is_plain_ipv4(frame + ETH_HLEN) : is_plain_ipv6(frame + ETH_HLEN)))
 		return false;

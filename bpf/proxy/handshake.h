@@ -43,8 +43,8 @@ static __always_inline enum step pass_shifted(struct scratch *scratch)
 }
 
 /*
- * Whether the client's packet completes the handshake. With SNI routing any ACK will do, because Weir has already
- * verified the client.
+ * Whether the client's packet completes the handshake. With SNI routing any ACK will do, because the client has already
+ * completed a handshake with Weir itself.
  */
 static __always_inline bool completes_handshake(const struct tcphdr *tcp, const struct flow *flow)
 {
@@ -73,7 +73,7 @@ static __always_inline enum reason note_header_sent(struct flow_entry *entry)
 
 /*
  * Makes sure that the target gets the PROXY header before any client data. Runs on the client's packets until the
- * header is acknowledged. has_data is also true for a FIN.
+ * header is acknowledged. has_data is true if the packet carries data or a FIN.
  */
 static __always_inline enum step send_header_or_wait(hook_context *context, struct scratch *scratch, bool has_data,
 						     const struct settings *settings)
@@ -94,8 +94,8 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 	if (!should_send)
 		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * The PROXY header is about to overwrite this packet. Clone the packet first, so that its data can be sent
-	 * later.
+	 * The PROXY header is about to overwrite this packet. First reinject a clone at ingress, so that the client's
+	 * data is forwarded after the header.
 	 */
 	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
 		count_reason(REASON_REWRITE_FAILED);
@@ -130,15 +130,15 @@ __noinline enum step track_request_before_header(hook_context *context, struct s
 }
 
 /*
- * Ends any older flow with the same addresses and ports. It would forward the new connection's data without a PROXY
- * header.
+ * Ends any older flow with the same addresses and ports. Otherwise the new connection's data would match that flow, and
+ * be forwarded without a PROXY header.
  */
 static __always_inline void end_earlier_flows(struct scratch *scratch)
 {
 	int id = flow_find(&scratch->entry, DIRECTION_REPLY, CONFIRMED | SHADOWED);
 	const struct flow *flow = id < 0 ? NULL : flow_at(id);
 
-	/* The target has just accepted a new SYN, so the older connection no longer exists there. */
+	/* The target has accepted a new SYN from this address and port, so any older connection from them has ended. */
 	if (flow)
 		remove_obsolete(id, flow_word(flow));
 }
@@ -163,8 +163,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		if (!is_spliced(&entry->flow))
 			return STEP_CONFIRM;
 		/*
-		 * The target has acknowledged the PROXY header. With SNI routing, wait until it also acknowledges the
-		 * ClientHello.
+		 * The target has acknowledged the PROXY header. With SNI routing, the flow becomes established only
+		 * when the target also acknowledges the ClientHello.
 		 */
 		entry->flow.answered |= ANSWERED_DELIVERED;
 		record_write(entry, IN_HANDSHAKE);
@@ -183,10 +183,7 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 	return STEP_TRANSLATE;
 }
 
-/*
- * Handles a flow's packets until its PROXY header is acknowledged. The client's non-first fragments are dropped,
- * because they could be used to forge the header.
- */
+/* Handles a flow's packets until the target has acknowledged the PROXY header. */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress)
 {
 	const bool is_later_fragment = scratch->packet.flags & PACKET_LATER_FRAGMENT;
@@ -196,9 +193,9 @@ static __always_inline enum step hook_track_header(hook_context *context, struct
 	if (!is_later_fragment)
 		return track_request_before_header(context, scratch);
 	/*
-	 * Drop non-first fragments until the target has the PROXY header. A client could have sent the first fragment
-	 * during its previous connection. The target would then reassemble the packet, and read the client's data as
-	 * the PROXY header.
+	 * Drop non-first fragments until the target has the PROXY header. Otherwise a client could forge that header:
+	 * it could send a packet's first fragment during its previous connection, and the rest now. The target would
+	 * read the reassembled packet as the header.
 	 */
 	return scratch->entry.flow.answered & ANSWERED_DELIVERED ? STEP_TRANSLATE :
 								   refuse(scratch, REASON_HEADER_PENDING);

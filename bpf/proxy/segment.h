@@ -34,7 +34,7 @@ static __always_inline void answer_swap_ends(struct answer *answer, const struct
  * Checks whether the PROXY header and this packet's data can go in one segment. Returns the data's length if so, or
  * else 0.
  *
- * A FIN always goes separately, or connection tracking would miss it.
+ * A packet with a FIN is never combined, because connection tracking would not see a FIN in the combined segment.
  */
 __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 {

@@ -38,7 +38,10 @@ enum limit_action {
 static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 capacity, enum limit_action action)
 {
 	for (int i = 0; i < LIMIT_TRIES; i++) {
-		/* Read *full_at before the clock, or a race with another CPU could wrongly refill the bucket. */
+		/*
+		 * Read *full_at before the clock. Otherwise another CPU could advance *full_at so far beyond "now" that
+		 * the code below would treat it as invalid and refill the bucket.
+		 */
 		__u64 before = *(volatile __u64 *)full_at;
 		__u64 now = bpf_jiffies64() * rate;
 		/*
@@ -153,9 +156,9 @@ __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool sour
 	if (!entry)
 		return REASON_NONE;
 	/*
-	 * The target can still exceed its connection limit, because several CPUs can pass this check at once. Also,
-	 * with the PROXY protocol, SNI routes or UDP, a flow is counted some time after this check, so the target may
-	 * fill up in between.
+	 * Despite this check, the target can exceed its connection limit, because several CPUs can pass the check at
+	 * once. Also, with the PROXY protocol, SNI routes or UDP, a flow is counted some time after the check, so the
+	 * target may fill up in between.
 	 */
 	if (is_target_full(entry->flow.target, settings))
 		return REASON_TARGET_FULL;

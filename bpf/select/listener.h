@@ -12,7 +12,10 @@
 static __always_inline bool port_filter_has(__be16 port, __u8 protocol, enum port_bit tcp_bit)
 {
 	__u32 number = bpf_ntohs(port), index = number >> 4;
-	/* A branch-free form of 4 * number + (protocol != IPPROTO_TCP). */
+	/*
+	 * Each port has 4 bits, and a UDP bit follows its TCP bit. So compute 4 * number + (protocol != IPPROTO_TCP),
+	 * but without a branch.
+	 */
 	__u32 shift = 4 * number + (((protocol ^ IPPROTO_TCP) + 255) >> 8);
 	const __u64 *word = bpf_map_lookup_elem(&ports, &index);
 
@@ -50,7 +53,10 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 	return !cannot_be_vip(settings, key->destination) && to_listener_port(key);
 }
 
-/* A quick test for a possible full-NAT reply. Despite its name, cannot_be_vip() also knows the NAT source addresses. */
+/*
+ * A quick test for a possible full-NAT reply, which is addressed to a NAT source address. The filter in cannot_be_vip()
+ * contains those addresses as well as the VIPs.
+ */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {
 	return settings->port_sets && !cannot_be_vip(settings, key->destination);
@@ -113,8 +119,8 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 	 * Assume that a packet on lo is for this host, so that local clients can use a new VIP before Weir has noticed
 	 * it. Exclude loopback addresses, because a target may listen there.
 	 *
-	 * The assumption is wrong if another host's address is routed to lo. In that case, the operator must remove
-	 * :local-clients, list "lo" in :interfaces, and use :xdp-mode :auto or :tc.
+	 * The assumption is wrong if another host's address is routed to lo. To serve local clients without it, replace
+	 * :local-clients with "lo" in :interfaces, and use :xdp-mode :auto or :tc.
 	 */
 	if (service_flags & SERVICE_LOCAL_CLIENTS && packet->interface == LOOPBACK_INTERFACE &&
 	    !address_is_loopback(packet->family, packet->key.destination))

@@ -2,8 +2,8 @@
 /*
  * Counts each target's connections, for least-connections and :max-connections.
  *
- * Pending handshakes count for up to two seconds, so that a burst of SYNs is spread over the targets. They may be
- * forged, so they never cause a client to be refused.
+ * A pending handshake is included for up to two seconds, so that a burst of SYNs is spread over the targets. SYNs can
+ * be forged, so pending handshakes never cause a client to be refused.
  */
 #ifndef WEIR_SELECT_LOAD_H
 #define WEIR_SELECT_LOAD_H

@@ -36,7 +36,10 @@
  * each loop iteration separately.
  */
 #define SLOTS_PER_PART 96
-/* Enough parts of SLOTS_PER_PART slots to cover a Maglev table of 8,209 slots. Larger tables are never scanned. */
+/*
+ * The maximum number of has_slot_in_part() calls in one search. This covers a Maglev table of 8,209 slots, the largest
+ * that is ever searched.
+ */
 #define PARTS_SEARCHED 86
 
 /* Returns the 16-bit value at this position in the map "members", or -1 if the position is out of range. */
@@ -100,7 +103,10 @@ __noinline bool has_slot_in_part(__u32 offset, __u32 size, __u32 target)
 	return false;
 }
 
-/* Whether a target has a slot in a Maglev table. This linear search is used for tables without a member list. */
+/*
+ * Whether a target has a slot in a Maglev table. This linear search is for tables that have no separate list of their
+ * targets.
+ */
 static __always_inline bool has_slot(__u32 offset, __u32 size, __u32 target)
 {
 	for (__u32 part = 0; part < PARTS_SEARCHED; part++) {
@@ -134,7 +140,10 @@ __noinline bool is_in_list(struct choice *choice, __u32 target, bool or_draining
 	return choice && list_has(member_list_of(choice->slice), target, or_draining);
 }
 
-/* Returns the nth active target of a Maglev table, wrapping around, or -1 if the table has no member list. */
+/*
+ * Returns the nth active target of a Maglev table, with n taken modulo the number of active targets. Returns -1 if no
+ * list of targets is stored for the table.
+ */
 __noinline int nth_member(__u32 offset, __u32 size, __u32 n)
 {
 	struct member_list list = member_list_of((struct group){ offset, size });

@@ -126,10 +126,7 @@ __noinline int search_by_client(struct packet *packet, struct service *service, 
 	if (!packet || !service || !choice)
 		return 0;
 	persistence_key_set(&key, &service->options, packet->family, packet->key.source);
-	/*
-	 * Hash the client's address. The persistence table alone is not enough, because a new client has no entry there
-	 * yet.
-	 */
+	/* A new client has no entry in the persistence table yet, so choose its target by hashing its address. */
 	choice->slot = prefix_slot(packet, key.client, choice->slice.size, settings);
 	return 0;
 }

@@ -21,7 +21,10 @@
 #include "select/access.h"
 #include "select/persistence.h"
 
-/* The search for the least loaded target stops after this many targets, unless all of them are full. */
+/*
+ * The search for the least loaded target stops after this many targets. It continues only if all targets seen so far
+ * are at their connection limits.
+ */
 #define LEAST_LOADED_SAMPLE 64
 /*
  * The number of targets per compare_members() call. Targets are batched because the call overhead is as large as the
@@ -57,7 +60,10 @@ struct search {
 	__u32 load; /* the best target's number of connections, including its pending handshakes */
 	__u16 weight; /* the best target's weight; 0 until a target has been found */
 	__u16 target;
-	/* The target that wins a tie. Maglev picks it, so that ties respect the weights. */
+	/*
+	 * The target to choose if several are equally loaded. It comes from the Maglev table, so this choice follows
+	 * the weights.
+	 */
 	__u16 preferred;
 	bool has_capacity; /* whether the best target is below its connection limit */
 };
@@ -141,15 +147,15 @@ static __always_inline __u64 *datagram_counter(const struct packet *packet, cons
 }
 
 /*
- * Selects a target for one datagram, or returns -1. All its fragments must get the same target. The choice must not be
- * random, because the slow path may handle the datagram again and must select the same target.
+ * Selects a target for one datagram, or returns -1. The choice must be repeatable: all fragments of the datagram need
+ * the same target, and the slow path may repeat the fast path's selection.
  */
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice, const __u64 *turn)
 {
 	/*
-	 * If the fast path cannot reach the selected target, the slow path selects again, and must get the same result.
-	 * A random number would divert traffic from that target, so use a counter or a hash.
+	 * If the fast path cannot reach the selected target, the slow path repeats the selection. Use a counter or a
+	 * hash, so that both pick the same target. With a random number, that target would get less than its share.
 	 */
 	const __u64 number = turn ? READ_ONCE(*turn) : hash_mix(choice->slot, packet->identification);
 

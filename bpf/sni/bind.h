@@ -63,7 +63,7 @@ enum bind_step {
 
 #define READING_SECONDS 10 /* the minimum time that a client gets to send the server name; see reading_timeout() */
 #define PARTIAL_HELLO_SECONDS 7 /* extra seconds for a client to finish a partial ClientHello; see reading_timeout() */
-#define REPLAYS_PER_SECOND 5 /* the first retransmission comes after 1/5 s, as in Linux */
+#define REPLAYS_PER_SECOND 5 /* buffered client data is first retransmitted after 1/5 s, Linux's minimum RTO */
 
 static __always_inline enum bind_step bind_drop(struct hello_scratch *binding, enum reason reason)
 {

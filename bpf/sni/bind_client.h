@@ -121,8 +121,8 @@ static __always_inline bool is_keepalive(const struct hello *hello, const struct
 }
 
 /*
- * Whether to drop a segment with unexpected sequence numbers. Such a segment could disturb a connection that is still
- * being set up.
+ * Whether to drop a segment whose sequence numbers the caller has found to be wrong. Such a segment could disturb a
+ * connection that is still being set up.
  */
 static __always_inline bool blocks_foreign(const struct hello *hello, const struct segment *segment)
 {
@@ -134,8 +134,8 @@ enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the cookie is valid, and the segment opens a new connection */
 	/*
-	 * The segment is out of order, so Weir drops it. Its cookie cannot be checked reliably: any of HELLO_ROOM
-	 * sequence numbers would pass the check, compared with just one for a first segment.
+	 * The segment seems to have overtaken the connection's first segment, so Weir drops it. Its cookie would be too
+	 * easy to forge, because the check must accept HELLO_ROOM different sequence numbers instead of one.
 	 */
 	COOKIE_LATER_SEGMENT,
 };
@@ -143,8 +143,8 @@ enum cookie_match {
 /*
  * Whether the target may already have closed its socket.
  *
- * A segment from the same client port may then belong to a new connection. If Weir forwarded that segment on the old
- * flow, the target would answer with an RST.
+ * If so, a segment from the same client port may belong to a new connection. Weir must not forward such a segment on
+ * the old flow, because the target would answer with an RST.
  */
 static __always_inline bool target_may_have_closed(const struct flow *flow)
 {
@@ -172,9 +172,9 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * FLOW_REOPENING means that the client seems to be reconnecting. But a segment beyond the first HELLO_ROOM
-	 * bytes shows that the old connection is still in use, so clear the flag. Keep it if the flow has seen a FIN or
-	 * RST, because the segment may just be late.
+	 * FLOW_REOPENING means that the client seems to be reconnecting. But a new connection's ClientHello fits in
+	 * HELLO_ROOM bytes, so a larger offset shows that the old connection is still in use. Clear the flag, unless
+	 * the flow has seen a FIN or RST: then the segment may just be late.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -247,10 +247,10 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the clock for SNI timeouts. BPF timers cannot send packets, so a clone of this packet loops through a
-	 * veth pair instead, and each pass checks for timeouts. See tick.h.
+	 * Start checking for SNI timeouts. BPF timers cannot send packets, so a clone of this packet serves as the
+	 * timer: it loops through a veth pair, and triggers a check on each pass. See tick.h.
 	 *
-	 * The clone is also the template for the segments sent on a timeout, so it must have no IP options.
+	 * Skip a packet with IP options, because the clone is also the template for the segments sent on a timeout.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);
@@ -275,8 +275,8 @@ static __always_inline void time_out_handshake(struct flow_entry *entry, const s
 	if (!record_peek(entry, DIRECTION_FORWARD, IN_HANDSHAKE))
 		return;
 	/*
-	 * Make the flow look timed out now. Each retransmitted SYN has restarted its timeout, so it would otherwise
-	 * linger and delay a drain of its target.
+	 * Do not wait for the normal timeout, which each retransmitted SYN has restarted. The failed flow would linger
+	 * and delay a drain of its target.
 	 */
 	entry->flow.seen = jiffies() - half_open_timeout(settings, &entry->flow) - 1;
 	record_write(entry, IN_HANDSHAKE);

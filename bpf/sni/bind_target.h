@@ -58,7 +58,10 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 			note_retried_refusal(&scratch->entry);
 			hello->tries = 0;
 			hello_set_timer(hello, jiffies());
-			/* Try the next target. Injecting an empty client segment triggers the new SYN. */
+			/*
+			 * Try the next target. The new SYN is sent while handling a client's packet, so inject an empty
+			 * one.
+			 */
 			hello_inject(context, hello, hello->spans[0].to, 0);
 			return bind_drop(binding, REASON_SYN_REFUSED);
 		}
@@ -123,7 +126,7 @@ __noinline enum bind_step match_target(hook_context *context, struct scratch *sc
 	    may_confirm(context, scratch, &binding->in)) {
 		hello_end(hello, HELLO_ABANDONED);
 		confirm_spliced(scratch, hello->closed);
-	} else if (flags & TCP_FIN) { /* only record the FIN: the target can still receive the buffered bytes */
+	} else if (flags & TCP_FIN) { /* a half-close: the target can still receive the buffered bytes */
 		hello->closed |= FLOW_FIN_TARGET;
 	}
 	return BIND_BALANCE;
@@ -155,8 +158,8 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	if (!has_pending_bytes(hello, &entry->flow))
 		return REASON_NONE; /* no record_write() needed: splice_flow() stores the flow as established */
 	/*
-	 * The client may have just used the same port to reach this target through another VIP. Remove that old flow,
-	 * so that replies match the new one.
+	 * The client may have just used the same port to reach this target through another VIP. The target's replies
+	 * would then match both the old flow and the new one, so remove the old flow.
 	 */
 	resolve_conflicts(entry);
 	hello_enter(hello, STAGE_REPLAYING);
@@ -165,8 +168,8 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 }
 
 /*
- * Remembers a target's MSS and SACK options, so that we can offer them to future clients. Returns true if the MSS
- * offered to the current client may have been too large.
+ * Remembers a target's MSS and SACK options, so that we can offer them to future clients. Returns true if the current
+ * client may already have been offered a larger MSS than the target accepts.
  */
 __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 {
@@ -177,8 +180,8 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * If we lowered our MSS only recently, this client may still have the old value. "Recently" means within the
-	 * longest time that connection setup can take.
+	 * If we only recently lowered the MSS that we advertise, this client may have received the old, larger MSS.
+	 * "Recently" means within the longest time that connection setup can take.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +

@@ -33,7 +33,7 @@
  */
 enum field {
 	FIELD_MESSAGE, /* the handshake message's type and length */
-	FIELD_SESSION, /* the length of the session ID; the next three fields are also lengths */
+	FIELD_SESSION, /* the length of the session ID; the next three constants also stand for length fields */
 	FIELD_CIPHERS,
 	FIELD_COMPRESSIONS,
 	FIELD_EXTENSIONS,
@@ -221,8 +221,8 @@ static __always_inline bool hello_has_begun(const struct hello *hello)
 }
 
 /*
- * Copies the server name into the key, starting at offset "from". The name is zero-padded, so a fixed-size copy is
- * safe.
+ * Copies the server name into the key, skipping the name's first "from" bytes. The name is zero-padded, so a fixed-size
+ * copy is safe.
  */
 static __always_inline void name_copy(struct sni_key *key, const struct hello *hello, __u8 from)
 {

@@ -31,7 +31,7 @@
  */
 static __always_inline __u32 cookie_mss(__u32 cookie)
 {
-	/* 48 is the smallest MSS that Linux sends. */
+	/* Each constant packs four 16-bit MSS values. The first, 48, is the smallest MSS that Linux sends. */
 	const __u64 small = 48 | 512ULL << 16 | 1140ULL << 32 | 1220ULL << 48;
 	const __u64 large = 1340 | 1400ULL << 16 | 1440ULL << 32 | 1460ULL << 48;
 
@@ -57,8 +57,8 @@ static __always_inline __u32 cookie_period(__u32 hello_timeout, const struct set
 	__u32 least = COOKIE_SECONDS * settings->hz;
 
 	/*
-	 * The cookie must last until hello_timeout. If the final ACK was lost or the connection was evicted, Weir has
-	 * no other way to validate the ClientHello.
+	 * The SYN cookie must stay valid until hello_timeout. If the handshake's final ACK was lost or the connection
+	 * was evicted, only the cookie proves that a ClientHello belongs to a real connection.
 	 */
 	return hello_timeout > least ? hello_timeout : least;
 }

@@ -141,7 +141,7 @@ __noinline int oldest_way(struct hello_set *set)
 
 /*
  * Returns the slot that stores an evicted connection's SYN cookie. Eviction discards the connection's buffered data, so
- * its next segment must get an RST. The cookie identifies that segment.
+ * its next segment must get an RST. Weir recognizes that segment because it acknowledges the cookie.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -171,8 +171,8 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
 	/*
-	 * If this connection was evicted from the table earlier, clear the note of that. It is starting again from its
-	 * first byte, so no data is lost.
+	 * An eviction note marks a connection whose buffered data was lost. Clear any note for this connection, because
+	 * the client is resending from its first byte.
 	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;

@@ -42,7 +42,7 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 /*
  * If a target's MSS is unusually small, remembers it for future clients and returns true.
  *
- * Some targets just echo the client's MSS, so the target's MSS counts only if it is below the client's.
+ * Ignores an MSS that is not below the client's, because some targets just echo the client's MSS.
  */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)
@@ -50,8 +50,8 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 	__u32 offered = offered_mss(learnt, hello->arrival.family, settings);
 
 	/*
-	 * A target may just echo the client's MSS. Remembering that value would let one client lower the MSS for all
-	 * clients.
+	 * Ignore the target's MSS unless it is below the client's, because a target may just echo the client's value.
+	 * Remembering an echoed value would let one client lower the MSS for all clients.
 	 */
 	if (mss >= hello->client_mss || mss >= mss_of(ETH_DATA_LEN, hello->arrival.family))
 		return false;
@@ -67,14 +67,15 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 /*
  * Stops offering SACK for a day if the target declines it.
  *
- * That day starts over whenever the target declines window scaling, because Linux with SYN cookies declines both
- * options together.
+ * Linux with SYN cookies declines SACK and window scaling together. So a target that declines window scaling during
+ * that day would probably still decline SACK, and the day starts over.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)
 {
 	/*
-	 * While Weir offers no SACK, declined window scaling is the only sign that the target would still decline SACK.
+	 * Once Weir stops offering SACK, it cannot see whether the target would still decline SACK. So watch window
+	 * scaling instead, which Linux declines together with SACK.
 	 */
 	bool declines_scale = cookie_scale(hello->cookie) != NO_SCALE && syn_ack->scale == NO_SCALE;
 

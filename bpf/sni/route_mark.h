@@ -26,7 +26,8 @@ static __always_inline __u64 route_hash(const struct sni_key *key)
 }
 
 /*
- * Records a flow's SNI route, for display in connection listings. The caller must set the flow's sequence_offset first.
+ * Records a flow's SNI route, for display in connection listings. The stored value depends on the flow's
+ * sequence_offset, so the caller must set that field first.
  */
 static __always_inline void route_mark(struct flow_entry *entry, __u64 route)
 {

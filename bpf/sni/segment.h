@@ -129,8 +129,8 @@ static __always_inline bool tags_push(hook_context *context, const struct arriva
  * Resizes the packet to "length" bytes, or as close as the kernel allows. "transport" is the offset of the transport
  * header.
  *
- * The first bpf_skb_adjust_room() removes bytes, which makes the kernel cancel any pending checksum offload. The second
- * call adds as many bytes back, or the final resize would fail on older kernels.
+ * The two calls of bpf_skb_adjust_room() remove some bytes and add them back. Removing them makes the kernel cancel any
+ * pending checksum offload. Adding them back keeps the final resize from failing on older kernels.
  */
 __noinline bool buffer_resize(hook_context *context, __u32 transport, __u32 length)
 {

@@ -11,7 +11,10 @@
 #include "sni/hello_table.h"
 
 #define WAKEUPS_PER_TICK 256 /* each wakeup injects a packet, and a CPU's backlog holds only 1,000 */
-/* How many times we try to run a connection's timeout handler before we abandon the connection. */
+/*
+ * Weir injects a packet to run a connection's timeout handler. If this many such packets are lost, it abandons the
+ * connection.
+ */
 #define WAKEUP_TRIES 5
 
 static __always_inline bool is_due(__u32 time)
@@ -19,12 +22,12 @@ static __always_inline bool is_due(__u32 time)
 	return (__s32)(jiffies() - time) >= 0;
 }
 
-/* Whether "time" is within the last "duration" jiffies. Unlike elapsed(), this also works for very old times. */
+/* Whether "time" is within the last "duration" jiffies. */
 static __always_inline bool is_recent(__u32 time, __u32 duration)
 {
 	/*
-	 * Do not use elapsed() here. The 32-bit clock wraps around, so elapsed() can mistake a very old time for a
-	 * future time and return 0.
+	 * Do not use elapsed() here. The 32-bit clock wraps around, so elapsed() can return 0 for a very old time,
+	 * which would then count as recent.
 	 */
 	return jiffies() + 1 - time <= duration;
 }
@@ -54,8 +57,8 @@ __noinline int hello_wake(hook_context *context, __u32 set, __u32 way)
 	if (hello->wakeups && !is_due(hello->woken + settings->hz))
 		return 0;
 	/*
-	 * Give up if none of the injected packets reached the timeout handler. The listener or interface has probably
-	 * been removed.
+	 * Each wakeup injects a packet to trigger the timeout handler. Give up if none of these packets reached the
+	 * handler: the listener or interface has probably been removed.
 	 */
 	if (hello->wakeups++ == WAKEUP_TRIES)
 		return hello_end(hello, HELLO_ABANDONED);

@@ -5,7 +5,7 @@ import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeTransform;
 
 /**
- * Converts a jar's classes to the Java 8 class file format. Arguments: the old jar and the new jar.
+ * Converts a jar's classes from the Java 5 to the Java 8 class file format. Arguments: the old jar and the new jar.
  *
  * <p>The JVM's archive of linked classes cannot hold Java 5 classes or their subclasses. Without the conversion, the
  * JVM would parse and verify them at each start.

@@ -77,7 +77,8 @@ int drive(struct xdp_md *context)
 	 * Write the next packet, and jump to the program under test. The buffer still holds the previous run's output,
 	 * so restore its length first.
 	 *
-	 * A tail call does not return, so the previous run could not record its NAT source address. Do that now.
+	 * Before overwriting that output, record the NAT source address in it. This could not be done earlier, because
+	 * a tail call does not return.
 	 */
 	if (!bpf_xdp_adjust_head(context, (int)(context->data_end - context->data) - FRAME_BYTES) &&
 	    (plan->sources != SOURCES_RECORD || copy_source(plan, context, 0)) &&

@@ -285,8 +285,8 @@ int age_flows(struct xdp_md *context)
 	aging.hz = walk->hz;
 	aging.family = walk->first.flow.family;
 	/*
-	 * The ages must differ. The data path refreshes a flow's timestamp once per second, so flows of equal age would
-	 * all be refreshed in one burst.
+	 * Give the flows different ages. The data path refreshes a flow's timestamp once per second, so flows of equal
+	 * age would all be refreshed in one burst.
 	 */
 	bpf_for_each_map_elem(&flows, age, &aging, 0);
 	return XDP_PASS;

@@ -15,7 +15,7 @@ public enum Reason {
         PASSED,
         PASSED_REWRITTEN,
         DROPPED,
-        /** The SNI proxy handled the packet itself. */
+        /** SNI routing consumed the packet, for example to answer a SYN or to buffer a ClientHello. */
         TAKEN;
 
         /** Returns the verdict's name as shown in metrics and {@code weir status}. */

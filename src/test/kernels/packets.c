@@ -233,7 +233,10 @@ static void write_target(int family, __u32 index, __u32 slice)
 	struct test_endpoint target_endpoint = test_endpoint(family, "10.0.0.3", "fd00::3", TARGET_PORT);
 	struct target target = { .port = htons(TARGET_PORT), .family = family };
 	struct target_key key = { .port = htons(TARGET_PORT), .family = family };
-	/* One 64-bit map value holds several Maglev slots. Put the target's index into the first slot. */
+	/*
+	 * The group's Maglev table has a single slot, which holds the target's index. It is the first of the slots
+	 * packed into this 64-bit map value.
+	 */
 	__u64 word = index;
 	struct group group = { .offset = SLOTS_IN_WORD * index, .size = 1 };
 

@@ -99,8 +99,8 @@ class LauncherBuildTest {
     @Test
     void the_package_timestamp_does_not_come_from_an_unrelated_git_repository(@TempDir Path directory)
             throws Exception {
-        // Put Weir's sources inside an unrelated git repository. Expect the file's mtime, not that repository's commit
-        // time.
+        // Put Weir's sources inside an unrelated git repository. The timestamp must be the mtime of pom.xml, not that
+        // repository's commit time.
         String script = COMMIT_FUNCTION + """
                 ROOT=$1/other/weir; commit $1/other; mkdir $ROOT
                 touch -d @1600000000 $ROOT/pom.xml

@@ -73,7 +73,9 @@ class LauncherPackageTest {
                 """)).startsWith("native is not for a");
     }
 
-    /** Packaging copies the jars while it builds the JVM's class data sharing (CDS) archive. */
+    /**
+     * The test interrupts the step that uses the temporary copy: building the JVM's class data sharing (CDS) archive.
+     */
     @Test
     void interrupted_packaging_removes_its_temporary_copy_of_the_jars() throws Exception {
         assertThat(bash("""

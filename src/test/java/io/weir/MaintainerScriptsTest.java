@@ -120,7 +120,7 @@ class MaintainerScriptsTest {
      */
     @ParameterizedTest
     @CsvSource({"false, false", "true, true"})
-    void an_installation_does_not_start_the_service_if_that_would_interrupt_traffic(
+    void an_installation_does_not_start_a_service_without_proxies_while_a_data_path_is_attached(
             String hasProxies, boolean expectsStart) throws Exception {
         Files.createFile(root.resolve("sys/fs/bpf/weir/links/tc-ingress@eth0"));
         stubCommand("weir", "[ $2 != --has-proxies ] || echo $HAS_PROXIES\n");
@@ -133,7 +133,7 @@ class MaintainerScriptsTest {
     }
 
     @Test
-    void installation_does_not_interrupt_running_tc_filters() throws Exception {
+    void installing_the_package_does_not_start_an_unconfigured_service_if_weir_is_already_attached() throws Exception {
         Path records = Files.createDirectories(root.resolve("run/weir/data-paths"));
         String name = root.resolve("sys/fs/bpf/weir").toString().substring(1).replace("/", "%2f");
         Files.writeString(records.resolve(name), "namespace\t1\t\ninterface\teth0\t2\n");
@@ -157,7 +157,7 @@ class MaintainerScriptsTest {
 
     @Test
     void removing_and_purging_the_package_deletes_the_generated_networkd_files() throws Exception {
-        // "remove" deletes only vipDropIn. "purge" deletes everything except operatorDropIn.
+        // Removing the package deletes only vipDropIn. Purging it deletes all of these files except operatorDropIn.
         Path vipDropIn = writeDropIn("network/eth0.network.d/weir-setup.conf", "[Address]\nAddress=192.0.2.80/32\n");
         Path operatorDropIn = writeDropIn("network/eth0.network.d/weir.conf", "[Network]\nAddress=192.0.2.81/32\n");
         Path pairDropIn = writeDropIn("network/eth1.network.d/weir-setup.conf", "[Network]\nKeepConfiguration=yes\n");

@@ -112,7 +112,8 @@ class SetupUndoTest extends SwitchoverFixture {
 
     @Test
     void undo_stops_weir_before_renaming_the_revisions_directory() throws IOException {
-        // The test also creates "revisions.old", to check that the rename does not overwrite an existing directory.
+        // Undo normally renames "revisions" to "revisions.old". Here that directory exists, and must not be
+        // overwritten.
         assertThat(setup("--vip", "192.0.2.80", "--target", "192.0.2.21:80")).isZero();
         write("state/revisions.old/1", "first");
         Path revision = write("state/revisions/1", "second");
@@ -148,9 +149,9 @@ class SetupUndoTest extends SwitchoverFixture {
     }
 
     @Test
-    void undo_with_a_custom_etc_directory_keeps_the_state_files() throws IOException {
-        // These tests pass --etc, so setup writes to a directory other than /etc. Those files may be meant for another
-        // host, so undo must leave this host's state files alone.
+    void undoing_a_setup_in_a_custom_etc_directory_keeps_the_state_files() throws IOException {
+        // These tests pass --etc, so setup writes the configuration to a directory other than /etc. Such a
+        // configuration may be meant for another host, so undoing it must not delete this host's state files.
         switchOver();
         Path revision = write("state/revisions/1", "past");
         assertThat(setup("--undo")).isZero();

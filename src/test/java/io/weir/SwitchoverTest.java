@@ -268,7 +268,10 @@ class SwitchoverTest extends SwitchoverFixture {
         assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY_CONFIG);
     }
 
-    /** Returns keepalived's warnings about its file. Line numbers are removed, because the setup shifts the lines. */
+    /**
+     * Returns keepalived's warnings about its configuration file. Line numbers are removed, because they change when
+     * {@code weir setup} edits the file.
+     */
     private List<String> keepalivedWarnings() {
         return Run.shell("keepalived --config-test -f " + keepalived + " 2>&1 || true")
                 .lines()

@@ -81,7 +81,7 @@ final class Api implements Part {
                         BpfProgram.ofId(Xdp.query(clientIfindex).orElseThrow().programId());
                 AdminApiLoad load = new AdminApiLoad(site.path(lane.role()), Core.of(1), REQUESTS_PER_SECOND)) {
             driver.install(PROGRAM, program);
-            Frame frame = Frame.toVip(Addresses.V4, Frame.ACK, 1, 1); // not a listener's port, so expect XDP_PASS
+            Frame frame = Frame.toVip(Addresses.V4, Frame.ACK, 1, 1); // matches no listener, so expect XDP_PASS
             Driver.Plan plan = Driver.Plan.of(Addresses.V4, clientIfindex, 1 << 10, frame);
             Map<String, InterleavedRunner.Variant> variants = new LinkedHashMap<>();
             Map.of("quiet", Optional.<String>empty(), "lb", Optional.of("lb"), STATUS, Optional.of(STATUS))

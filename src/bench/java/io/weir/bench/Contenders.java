@@ -46,7 +46,10 @@ final class Contenders implements AutoCloseable {
         prototype.installFlows(connections);
     }
 
-    /** Gives the prototype's flows idle times of up to one second, as under steady traffic. */
+    /**
+     * Gives the flows of the baseline load balancer ({@link Prototype}) idle times of up to one second, as under steady
+     * traffic.
+     */
     void agePrototype() {
         prototype.age();
     }

@@ -10,7 +10,7 @@ import java.util.OptionalDouble;
  */
 interface ControlBenchmark {
 
-    /** The name of the only column in the rows that {@link #measure} returns. */
+    /** The column name under which {@link #measure} reports its results. */
     String WEIR = Checkout.WORKING_TREE.name();
 
     /** The name that selects this benchmark on the command line. */

@@ -38,8 +38,8 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * The number of flows generated at a time. Too many would overflow the flow table's buckets. Must match TOGETHER in
-     * driver.bpf.c. Each batch has an overhead of some milliseconds, so small batches are slow.
+     * The number of flows generated per batch. Much larger batches would overflow the flow table's buckets. Small
+     * batches are slow, because each has an overhead of some milliseconds. Must match TOGETHER in driver.bpf.c.
      */
     static final int BATCH_FLOWS = 2048;
 
@@ -95,8 +95,8 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * Attaches the packet generator to an idle interface, only to save time. Otherwise the kernel would add the
-     * generator to its XDP dispatcher before every test run, and remove it afterwards.
+     * Attaches the packet generator to an idle interface, so that it stays registered in the kernel's XDP dispatcher.
+     * Otherwise every test run would spend time registering and unregistering it.
      */
     BpfLink attachTo(int interfaceIndex) {
         return BpfLink.xdp(object.program("drive"), interfaceIndex, Xdp.Mode.NATIVE);

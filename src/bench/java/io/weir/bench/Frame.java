@@ -68,7 +68,7 @@ record Frame(byte[] bytes, int addressOffset, int portOffset) {
         return withOffsets(frame, addresses, fromClient, transportOffset);
     }
 
-    /** Returns a copy of this TCP segment with no payload. The original payload is only zero padding. */
+    /** Returns a copy of this TCP segment with no payload. */
     Frame withoutPayload(Addresses addresses) {
         int transportOffset = ETHERNET_BYTES + (addresses.v4() ? 20 : 40);
         ByteBuffer frame = ByteBuffer.wrap(Arrays.copyOf(bytes, transportOffset + TCP_BYTES));

@@ -22,8 +22,8 @@ final class Packets implements Part {
     private static final int NEW_CONNECTIONS = 10_000;
 
     /**
-     * Makes Weir rewrite TCP sequence numbers and window sizes, as it must for a real connection routed by SNI. Window
-     * scales are stored plus 1, so 8 stands for Linux's usual scale of 7.
+     * Makes Weir rewrite TCP sequence numbers and window sizes, as it must for a real connection routed by SNI. The
+     * arguments are an arbitrary sequence offset, and Linux's usual window scale of 7, which is encoded as 8.
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
@@ -282,8 +282,8 @@ final class Packets implements Part {
 
     static InterleavedRunner.Variant establishedVariant(
             Addresses addresses, int program, Direction direction, int flows, Runnable refreshTimestamps) {
-        // With many flows, refresh their timestamps before each run. Stale timestamps would cause extra writes and skew
-        // the result.
+        // With many flows, refresh their timestamps before each run. Otherwise the data path would update them during
+        // the run, and these writes would skew the result.
         return new InterleavedRunner.Variant(
                 Driver.Plan.of(addresses, direction.step(addresses), flows),
                 program,

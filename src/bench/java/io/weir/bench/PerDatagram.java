@@ -16,7 +16,7 @@ final class PerDatagram implements Part {
 
     private static final int CONNECTIONS = 1 << 20;
 
-    /** Packets per burst. Keep it small, or the flow table fills up. */
+    /** Packets per burst. Each packet may create a flow, so a large burst would fill the flow table. */
     private static final int PACKETS = 2_000;
 
     private static final int ROUNDS_FACTOR = 5;

@@ -13,7 +13,7 @@ final class Reloads implements Part {
     private static final int CHANGES = 2 * LargeConfig.PROXIES;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** The target reload time per changed weight, as a multiple of this machine's memory latency. */
+    /** The performance goal for a reload: each changed weight may take as long as this many memory accesses. */
     private static final int ACCESSES_PER_WEIGHT = 3_100;
 
     private int seed;

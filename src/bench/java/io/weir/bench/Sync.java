@@ -213,8 +213,8 @@ final class Sync implements Part {
                         "lag at " + perSecond + " connections/s, median", "ms", WEIR, millis(status.lagMedian())));
                 Row row =
                         Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", WEIR, millis(status.lag99()));
-                // At the low rate, the goal is a fixed 10 ms. At higher rates, it scales with the machine's speed.
-                // The low rate needs no scaling, because its replication lag comes mostly from the polling interval.
+                // At 50 connections/s, the replication lag comes mostly from the polling interval, so its goal is a
+                // fixed 10 ms. At higher rates, the goal scales with the machine's speed.
                 rows.accept(row.withGoal(
                         perSecond == 50
                                 ? Goal.atMost(WEIR, row.median(WEIR), 10)

@@ -27,7 +27,7 @@ public interface Rebalances {
     /**
      * The progress of a rebalance for one target.
      *
-     * @param group the target's routes, such as {@code default} or {@code 10.0.0.0/8}
+     * @param group the names of the routes that lead to the target, such as {@code default} or {@code 10.0.0.0/8}
      * @param connections the current number of TCP connections
      * @param share the ideal number of connections
      */

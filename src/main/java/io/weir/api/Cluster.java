@@ -73,8 +73,8 @@ public interface Cluster {
     SyncResult synchronise();
 
     /**
-     * Sets a target's state on all nodes. If several calls set the health, the latest wins. A drain lasts until the
-     * target is explicitly undrained.
+     * Sets a target's state, such as its health or a drain, on all nodes. A newer health state replaces an older one. A
+     * drain lasts until the target is explicitly undrained.
      *
      * @throws RefusedException if there is no cluster, or it cannot share this state
      */

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
  * @param errors problems that prevent startup
  * @param warnings likely mistakes
  * @param notes informational messages
- * @param unusableFiles reports invalid keys and certificates, skipping unreadable files
+ * @param unusableFiles supplies an error for each key or certificate file that is readable but invalid
  */
 public record Configuration(
         Desired desired,

@@ -25,7 +25,7 @@ public final class ConnectionParser {
 
     private static final SerializedString[] FIELDS = ViewJson.fieldNames(ConnectionView.class);
 
-    /** A {@link ShortConnection} is sent as a JSON array: an index, followed by at most this many values. */
+    /** A {@link ShortConnection} is sent as a JSON array: its {@code baseIndex}, then at most this many values. */
     private static final int SHORT_FIELDS = 8;
 
     private static final Protocol[] PROTOCOLS = Protocol.values();
@@ -116,7 +116,7 @@ public final class ConnectionParser {
                 number(values[7]));
     }
 
-    @SuppressWarnings("NullAway") // as in ViewReader, an unknown enum constant becomes null
+    @SuppressWarnings("NullAway") // an enum field is null if the JSON has an unknown value for it
     private static ConnectionView view(@Nullable Object[] values) {
         return new ConnectionView(
                 constant(PROTOCOLS, values[0]),

@@ -116,7 +116,7 @@ public final class Membership implements AutoCloseable {
                 self, bootId, address, Duration.ofNanos(System.nanoTime() - startNanos), hostName, readiness.get());
     }
 
-    /** The readiness is reported to peers. The supplier must not block. */
+    /** Sets the supplier that tells peers whether this node is ready to take over a VIP. It must not block. */
     public void setReadinessSupplier(Supplier<Identity.Readiness> supplier) {
         readiness = supplier;
     }
@@ -190,7 +190,10 @@ public final class Membership implements AutoCloseable {
         return destination.isPresent() && links.send(DialTarget.node(peer, destination.get()), kind, frame);
     }
 
-    /** The consumer must throw IllegalArgumentException for a malformed frame. */
+    /**
+     * Sets the consumer of the target state that peers send. It must throw IllegalArgumentException for a malformed
+     * frame.
+     */
     public void onFacts(BiConsumer<NodeId, byte[]> consumer) {
         factReceiver = consumer;
     }
@@ -255,8 +258,8 @@ public final class Membership implements AutoCloseable {
     }
 
     /**
-     * Returns the address of an older node with this node's name. After such a clash, this node must restart to join
-     * the cluster.
+     * Returns the address of another node that already had this node's name, if any. After such a clash, this node must
+     * restart to join the cluster.
      */
     public Optional<PeerAddress> olderDuplicate() {
         return clash.olderNode();
@@ -291,7 +294,8 @@ public final class Membership implements AutoCloseable {
         }
 
         /**
-         * Refuses data links from a node whose name is already taken. It would overwrite the existing member's data.
+         * Refuses data links from a node that has the same name as an existing member, because the new node would
+         * overwrite that member's data.
          */
         @Override
         public boolean accepts(LinkKind kind, Identity peer) {

@@ -140,14 +140,14 @@ final class MessageAllowlist {
     }
 
     /**
-     * Whether every int in this class's serialized form is a collection size. If so, the decoder checks each against
-     * the number of bytes left.
+     * Whether every int in the serialized form of {@code type} is a collection size. If so, the decoder rejects any int
+     * that exceeds the number of bytes left in the message.
      */
     static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;
     }
 
-    /** Rejects a message that would crash one of scalecube's threads. */
+    /** Rejects a message that would crash a thread of scalecube, the cluster membership library. */
     static void requireValid(Message message, Class<?> enclosing) {
         String name = String.valueOf(message.qualifier());
         Class<?> content = CONTENT_BY_QUALIFIER.get(name);

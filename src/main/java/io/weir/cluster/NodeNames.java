@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.SequencedMap;
 
 /**
- * Provides the display names of nodes. A configured id is preferred to the host name. Older Weir versions send no host
- * name, so their generated id is shown.
+ * Provides the display names of nodes. A node is shown by its configured id, or else by its host name. Older Weir
+ * versions send no host name, so the last resort is the node's automatically generated id.
  */
 public final class NodeNames {
 

@@ -80,7 +80,10 @@ final class PeerSearch {
         forgottenSeeds.removeIf(seed -> aliases.lastOwner(seed).equals(peer));
     }
 
-    /** Stops waiting for a missing peer. Seed addresses are still dialed, because a new node may appear there. */
+    /**
+     * Stops waiting for a missing peer. If its address is a configured seed, that address is still dialed, because a
+     * new node may appear there.
+     */
     synchronized void forget(PeerAddress peer) {
         Predicate<PeerAddress> isOfPeer = address -> aliases.lastOwner(address).equals(peer);
         knownPeers.removeIf(isOfPeer);
@@ -94,7 +97,7 @@ final class PeerSearch {
         } else if (hasChanged && hasPeers) {
             LOG.info("cluster: this node is no longer isolated");
         }
-        joining(links::isUnavailable, System.nanoTime()); // called for its side effect: it updates the join timers
+        joining(links::isUnavailable, System.nanoTime()); // called only to update joiningSince
         return nextMissing(address -> aliases.resolvesToMember(address, System.nanoTime()));
     }
 

@@ -171,7 +171,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         runLocked(() -> exchange.setTargets(targets, readClock()));
     }
 
-    /** Logs exceptions, so that they do not end the caller's loop. */
+    /** Runs the action under the lock. Catches and logs exceptions, so that they do not end the caller's loop. */
     private void runLocked(Runnable action) {
         try {
             synchronized (exchange) {

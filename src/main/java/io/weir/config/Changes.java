@@ -111,8 +111,8 @@ public final class Changes {
                 compare(path + "." + key, old.get(key), current.get(key));
             }
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // Treat a missing list as empty, so that each SNI route is reported separately. For :source-routes, API
-            // clients expect a single change instead.
+            // Treat a missing list as empty, so that each SNI route is reported separately. Do not do this for
+            // :source-routes: API clients expect adding or removing that list to be a single change.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (!Objects.equals(before, after)) {
             boolean needsRestart =

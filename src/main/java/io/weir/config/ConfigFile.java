@@ -69,8 +69,8 @@ public final class ConfigFile {
     }
 
     /**
-     * Loads a configuration that a running node has saved. Such a file spells out every default, so this method raises
-     * the size limits. The address files named in :allow and :deny are not read.
+     * Loads a configuration that a running node has saved. Such a file lists every default value and can be very large,
+     * so this method raises the size limits. The address files named in :allow and :deny are not read.
      */
     public static Desired loadWritten(Path file) {
         String text = text(file, (int) Math.min(Heap.LIMIT / 8, 1 << 30));

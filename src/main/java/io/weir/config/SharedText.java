@@ -80,7 +80,8 @@ public final class SharedText {
     /**
      * Parses the cluster-wide configuration and adds this node's local settings.
      *
-     * @param baseDir the only directory whose files the text may refer to, because the text can come from the network
+     * @param baseDir the only directory that the text may refer to. The text can come from the network, so it must not
+     *     be able to name arbitrary files
      * @param known the access list files that are already loaded
      * @throws ConfigException if the text is invalid
      */
@@ -145,7 +146,7 @@ public final class SharedText {
         return loaded != null && loaded.checksum() == embedded.checksum() ? loaded : embedded.prefixes();
     }
 
-    /** Keeps an untrusted configuration from reading files outside {@code baseDir}. */
+    /** Whether an untrusted configuration may read this file. Only files inside {@code baseDir} are allowed. */
     public static boolean mayRead(String file, Optional<Path> baseDir) {
         return !file.contains("..")
                 && baseDir.filter(directory -> file.startsWith(directory + "/")).isPresent();
@@ -183,8 +184,8 @@ public final class SharedText {
     }
 
     /**
-     * Edits a configuration text from {@code before} to {@code after}, keeping its layout. If the edited text does not
-     * parse to {@code after}, generates a new text instead.
+     * Edits the text of the configuration {@code before} so that it describes {@code after}, keeping its layout. If the
+     * edited text does not parse to {@code after}, generates a new text instead.
      */
     public static String patch(String text, Desired before, Desired after, Function<String, Desired> reader) {
         String patched = TextPatch.apply(text, tree(before), tree(after));

@@ -87,8 +87,8 @@ final class HostSetup {
     }
 
     /**
-     * Returns true for the first IPv6 target and for the first IPv4 loopback target. The caller must then run {@link
-     * #prepareAll}.
+     * Registers a target. Returns true if it is the first IPv6 target or the first IPv4 loopback target. These may need
+     * more sysctls, so the caller must then run {@link #prepareAll}.
      */
     boolean register(Endpoint target) {
         boolean ipv6 = target.address().family() == IpAddress.Family.V6;
@@ -107,7 +107,10 @@ final class HostSetup {
         prepareStacked();
     }
 
-    /** Whether to enable kernel IP forwarding: true if any listener uses plain NAT, or if there are no listeners. */
+    /**
+     * Whether to enable kernel IP forwarding. It is on by default, and is skipped only if all listeners use full NAT or
+     * DSR.
+     */
     private boolean needsForwarding() {
         return hasNatListener || !hasNonNatListener;
     }
@@ -134,8 +137,8 @@ final class HostSetup {
     }
 
     /**
-     * Enables route_localnet if needed. Attach the BPF programs first, or other hosts could reach our loopback
-     * addresses.
+     * Enables route_localnet if needed. Attach the BPF programs first: once the sysctl is on, only they keep other
+     * hosts from reaching our loopback addresses.
      */
     private void enableLocalnet(String name) {
         if (needsLocalnet()) {

@@ -61,7 +61,10 @@ final class SourceNat {
     private boolean isRouting;
     private boolean hasPorts;
 
-    /** Whether any listener translates between IPv4 and IPv6. If so, targets on this host need source NAT too. */
+    /**
+     * Whether any listener translates between IPv4 and IPv6. Translation replaces the client's address, so even targets
+     * on this host then need a NAT source address.
+     */
     private boolean crossesFamilies;
 
     SourceNat(BpfObjects objects, ConfigTables tables, Sizes sizes, HostRecord record) {
@@ -73,8 +76,8 @@ final class SourceNat {
     }
 
     /**
-     * Records whether a listener translates between IPv4 and IPv6. The routes to local targets depend on this. So after
-     * a restart, call this method for every listener before {@link #startRouting}.
+     * Records whether a listener translates between IPv4 and IPv6. {@link #startRouting} needs this to write the routes
+     * to local targets, so after a restart, call this method for every listener first.
      */
     synchronized void updateCrossFamily(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Attaches backup flags from DNS SRV records to a list of targets. The list carries the flags because a new field in
- * {@link TargetStatus} would break the public API.
+ * Records which targets are backups according to DNS SRV records. The marks are stored in a wrapper around the target
+ * list, because a new field in {@link TargetStatus} would break the public API.
  */
 public final class BackupMarks {
 

@@ -19,8 +19,8 @@ import java.util.stream.Stream;
  * @param forced health overrides: true is up, false is down
  * @param drains each target's latest drain, even if finished
  * @param backSince when slow start began
- * @param balances always empty, because the data path implements least connections itself
- * @param tallies the latest counters
+ * @param balances obsolete and always empty; least-connections balancing now runs in the data path
+ * @param tallies each target's latest connection counters
  */
 public record Conditions(
         Map<ProxyTarget, HealthStatus> health,

@@ -3,8 +3,8 @@ package io.weir.engine;
 import io.weir.model.Group;
 
 /**
- * Reports that a route was added, replaced or removed. Making this a {@link Notice} would break the public API, because
- * that interface is sealed.
+ * Reports that a route was added, replaced or removed. Unlike similar events, this is not a {@link Notice}, because
+ * adding a subtype to that sealed interface would break the public API.
  *
  * @param route the server name or client source that the route matches
  * @param group the route's most recent targets

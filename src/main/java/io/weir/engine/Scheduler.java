@@ -91,7 +91,8 @@ public final class Scheduler implements AutoCloseable {
     public synchronized void close() {
         jobs.forEach(job -> job.future().cancel(job.isInterruptible()));
         for (Job job : jobs) {
-            // Wait until the executor is idle first, so that close() cannot interrupt a task.
+            // Wait until the executor is idle first. Otherwise, if this thread is interrupted, closing the executor
+            // would interrupt the running task.
             CompletableFuture.runAsync(() -> {}, job.executor()).join();
             job.executor().close();
         }

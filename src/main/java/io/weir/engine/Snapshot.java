@@ -197,7 +197,7 @@ public record Snapshot(
         Map<Integer, Endpoint> kept = HashMap.newHashMap(targets.size());
         targets.forEach(kept::put);
         if (later.targets != targets) {
-            // A removed target's index can be reused, so compare the endpoints too.
+            // A removed target's index can be reused, so check that each index still has the same endpoint.
             kept.entrySet().removeIf(target -> !target.getValue().equals(later.targets.get(target.getKey())));
         }
         return kept;

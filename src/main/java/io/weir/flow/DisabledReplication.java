@@ -24,7 +24,8 @@ public final class DisabledReplication implements Replication {
 
     @Override
     public void frame(NodeId peer, byte[] frame) {
-        // Never answer SILENCE. Otherwise two nodes without replication would answer each other forever.
+        // Tell the peer that replication is off, with a SILENCE frame. Do not reply to the peer's own SILENCE, or the
+        // two nodes would answer each other forever.
         if (!Arrays.equals(frame, FlowFrameWriter.write(FlowFrame.Silence.FRAME))) {
             Optional.ofNullable(links.get(peer)).ifPresent(DisabledReplication::sendSilence);
         }

@@ -152,11 +152,11 @@ final class FlowExchange {
     /**
      * Finds connections that closed while a peer was disconnected, by sending keepalive probes.
      *
-     * <p>The peer may have to translate the replies, so it must be fully synchronized first.
+     * <p>The replies may be routed through the peer, so the peer must have all our flows first.
      */
     private void probeAfterReconnect() {
-        // Send keepalive probes only once the peer has all our flows. Otherwise it could forward a target's reply
-        // without NAT, and the client would answer with an RST.
+        // A target's reply to a keepalive probe may pass through the peer, so wait until the peer has all our flows.
+        // Otherwise the peer would forward the reply without NAT, and the client would answer with an RST.
         if (reconnecting.removeIf(peer ->
                 owners.outgoing(peer).filter(OutgoingStream::isSyncAcknowledged).isPresent())) {
             own.probeIdle();
@@ -235,7 +235,7 @@ final class FlowExchange {
                 .filter(OutgoingStream::hasSentAll)
                 .mapToLong(OutgoingStream::unacknowledged)
                 .min()
-                .orElseGet(own::count); // no peer is in sync yet, so count every flow
+                .orElseGet(own::count); // no peer is in sync yet, so every flow is unprotected
     }
 
     Optional<Long> unsupportedFlows(NodeId peer) {

@@ -43,8 +43,9 @@ final class FlowFingerprint {
     }
 
     /**
-     * Packs the flow's TCP sequence offset and window scales into a long. The low 16 bits are left for a port. A flow
-     * without SNI routing must give 0, to match older Weir versions.
+     * Packs the flow's TCP sequence offset and window scales into a long for hashing. The caller adds the target's port
+     * in the low 16 bits. A flow without SNI routing must give 0, so that its hash is the same as in older Weir
+     * versions.
      */
     private static long splice(FlowRecord flow) {
         return flow.splice()
@@ -52,7 +53,10 @@ final class FlowFingerprint {
                 .orElse(0L);
     }
 
-    /** Encodes the forwarding mode for hashing. Plain NAT is 0, so that its hashes match older Weir versions. */
+    /**
+     * Encodes the forwarding mode for hashing. Plain NAT is 0, so that a plain NAT flow has the same hash as in older
+     * Weir versions.
+     */
     private static long mode(FlowRecord flow) {
         if (flow.directReturn().isPresent()) {
             DirectReturn direct = flow.directReturn().get();

@@ -26,7 +26,10 @@ final class FlowFingerprintSet {
 
     private final long secret;
 
-    /** An open-addressing hash table. 0 marks an empty slot. An entry's lowest bit is used to find stale entries. */
+    /**
+     * An open-addressing hash table. 0 means an empty slot. An entry's lowest bit is the mark for mark-and-sweep, which
+     * removes stale entries.
+     */
     private Slots slots = new Slots(MIN_SLOTS);
 
     private BitSet flagged = new BitSet();
@@ -83,7 +86,10 @@ final class FlowFingerprintSet {
         return (slots.get(slot(fingerprint)) & ~GENERATION_BIT) == fingerprint;
     }
 
-    /** Adds a flow, replacing any flow with the same protocol, client and VIP. Clears the mark set by {@link #flag}. */
+    /**
+     * Adds a flow, replacing any flow with the same protocol, client and VIP. The added flow is not flagged; see {@link
+     * #flag}.
+     */
     void put(long fingerprint) {
         int slot = slot(fingerprint);
         long before = slots.get(slot) & ~GENERATION_BIT;
@@ -100,7 +106,10 @@ final class FlowFingerprintSet {
         }
     }
 
-    /** Sets a flag on each given flow that is in this set. */
+    /**
+     * Flags each given flow that is in this set. The caller uses this to remember flows whose proxy or target is
+     * unknown.
+     */
     void flag(long... fingerprints) {
         for (int i = 0; i < fingerprints.length; i++) {
             prefetch(fingerprints, i);

@@ -47,8 +47,8 @@ sealed interface FlowFrame {
     record Changes(Head head, List<Change> changes) implements OwnerFrame {}
 
     /**
-     * Ends the transfer that {@link Begin} started. In the transferred buckets, the receiver keeps only the flows that
-     * were just sent.
+     * Ends the transfer of the hash buckets that {@link Begin} announced. The receiver then deletes any flow in those
+     * buckets that was not sent.
      */
     record End(Head head, Digest digest) implements OwnerFrame {}
 

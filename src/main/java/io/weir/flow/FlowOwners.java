@@ -41,7 +41,7 @@ record FlowOwners(
      * exists.
      */
     void closeFlagsChanged(FlowRecord flow, long eventAt, long now) {
-        // Sending the flags of a deleted flow would make the peers recreate the flow.
+        // Skip a flow that was already deleted, because sending its FIN and RST flags would make the peers recreate it.
         if (index.flows().containsExact(index.flows().of(flow))) {
             for (OutgoingStream peer : outgoing.values()) {
                 if (peer.link.readsCloseFlags()) {

@@ -8,11 +8,11 @@ import java.util.function.Consumer;
 
 /**
  * Receives one peer's flows and stores them in {@link ReplicatedFlows}. No method blocks, and times are in
- * nanoseconds. The initial state is LOST. Each arrow below is a received frame:
+ * nanoseconds. The initial state is LOST (no valid stream). Each arrow below is a received frame:
  * <pre>
  * any state ── HELLO ──▶ HELLO_RECEIVED ── BEGIN ──▶ SYNCING ── END ──▶ LIVE
  * LIVE      ── BEGIN ──▶ REPAIRING ── END ──▶ LIVE
- * any state ── SILENCE ──▶ SILENT
+ * any state ── SILENCE ──▶ SILENT (the peer has disabled replication)
  * </pre>
  * After a missing, malformed or unexpected frame, or a repair with a wrong checksum, the receiver enters LOST
  * and requests a new stream. In SILENT, any frame except HELLO and SILENCE triggers the same request.
@@ -96,7 +96,8 @@ final class IncomingStream {
             return;
         }
         checksumMatches = false;
-        // Only a LIVE stream needs to ask. Other streams get the peer's checksums when they finish synchronizing.
+        // Request the peer's checksums only in the LIVE state. In other states, they arrive anyway when synchronization
+        // finishes.
         if (state == State.LIVE) {
             replies.accept(new FlowFrame.SumsRequest(stream));
         }

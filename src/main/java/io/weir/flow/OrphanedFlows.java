@@ -24,8 +24,8 @@ final class OrphanedFlows {
     private final Map<NodeId, AbsentPeer> absentPeers = new TreeMap<>();
 
     /**
-     * Tracks the takeover of an absent peer's flows. They are first divided among the live nodes. If a flow does not
-     * fit into the flow table, its takeover is retried later.
+     * Tracks the takeover of an absent peer's flows. First the flows are divided among the live nodes. If this node's
+     * share does not fit into its flow table, the node tries again at {@code dueAt}.
      */
     private record AbsentPeer(boolean isDivided, int triesLeft, long dueAt) {}
 
@@ -51,8 +51,8 @@ final class OrphanedFlows {
         divide(owner, survivors, now);
         absentPeers.forEach((other, absent) -> {
             if (absent.isDivided() && !other.equals(owner)) {
-                // The node "other" left earlier, and its flows were divided among the remaining nodes. The node "owner"
-                // may have died before taking its share, so divide those flows again.
+                // The peer "other" left earlier, and the remaining nodes were each to take over some of its flows. The
+                // peer that has just died may not have done so yet, so divide those flows again.
                 claim(other, survivors);
             }
         });

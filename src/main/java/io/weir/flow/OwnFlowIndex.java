@@ -110,10 +110,7 @@ final class OwnFlowIndex {
             return omittedSets().mapToInt(FlowFingerprintSet::size).sum();
         }
 
-        /**
-         * The number of flows opened since startup. Counts only those whose {@link FlowKind} the peer's Weir version
-         * supports.
-         */
+        /** The number of flows opened since startup. Counts only the kinds of flow that this view's peer supports. */
         long opens() {
             return Arrays.stream(index.opened, 0, holds.ordinal() + 1).sum();
         }

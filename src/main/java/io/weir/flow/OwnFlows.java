@@ -23,8 +23,8 @@ public interface OwnFlows {
     long lostEvents();
 
     /**
-     * Returns the flow table's id. It changes only when the table is recreated, which tells peers that this node lost
-     * its flows.
+     * Returns the flow table's id, which changes only when the table is recreated. A new id tells the peers that this
+     * node has lost its flows.
      */
     long tableId();
 

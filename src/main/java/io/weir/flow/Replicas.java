@@ -13,8 +13,8 @@ import java.util.function.Predicate;
 public interface Replicas {
 
     /**
-     * Stores replicas of a peer's flows. If this node has the same flow, the node that saw traffic last usually becomes
-     * the owner.
+     * Stores replicas of a peer's flows. If this node also owns one of the flows, resolve_ownership() in
+     * bpf/order/ownership.h picks the owner: usually the node that saw a packet last.
      */
     Result put(NodeId owner, List<FlowRecord> flows);
 
@@ -28,8 +28,8 @@ public interface Replicas {
     void handOver(NodeId from, NodeId to, List<FlowRecord> flows);
 
     /**
-     * Removes a peer's matching flows, and returns how many. The filter runs during a scan of the table. If it calls
-     * {@link #handOver}, it must pass only flows that it has already tested.
+     * Removes a peer's matching flows, and returns how many. The filter runs during a scan of the table. The filter may
+     * call {@link #handOver}, but only for flows that the scan has already visited.
      */
     long removeIf(NodeId owner, Predicate<FlowRecord> filter);
 

@@ -28,7 +28,10 @@ final class ReplicatedFlows {
 
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
 
-    /** Resending flows is costly, so ask for a resend only when at least 1/16 of the table is free. */
+    /**
+     * The peer must resend flows that did not fit in our table. That is costly, so ask for them only when at least 1/16
+     * of the table is free.
+     */
     private static final int FREE_DIVISOR = 16;
 
     /**
@@ -156,7 +159,10 @@ final class ReplicatedFlows {
         return differing.isEmpty();
     }
 
-    /** Asks this peer to resend a flow, because another peer's version may have overwritten our replica. */
+    /**
+     * Asks this peer to resend a flow. Another peer has reported the same flow, and that report may have overwritten
+     * our replica.
+     */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
         if (flows.contains(fingerprint)) {
@@ -208,8 +214,8 @@ final class ReplicatedFlows {
         Map<NodeId, List<FlowRecord>> handovers = new TreeMap<>();
         Predicate<FlowRecord> ownerless = flow -> !flows.contains(flows.of(flow)) && !reassign(flow, handovers);
         if (takeOver) {
-            // The peer has lost these flows. Every node that has a replica takes the flow over, because it cannot know
-            // whether any other node has one.
+            // The peer has lost its flow table, for example in a reboot. Take over all these flows, because this node
+            // may have the only replicas.
             replicas.claim(owner, ownerless);
         } else {
             replicas.removeIf(owner, ownerless);
@@ -258,8 +264,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Applies the FIN and RST flags from a flow's second-to-last change in a batch. They would otherwise be lost,
-     * because {@link #apply} uses only each flow's last change.
+     * Applies the FIN and RST flags that a flow got just before it closed, if both changes are in the same batch. The
+     * flags would otherwise be lost, because {@link #apply} uses only each flow's last change.
      */
     private void applySkippedCloseFlags(
             List<Change> changes, long[] fingerprints, int index, long delayMillis, long now) {
@@ -308,7 +314,7 @@ final class ReplicatedFlows {
     private boolean reassign(FlowRecord flow, Map<NodeId, List<FlowRecord>> handovers) {
         NodeId other = owners.otherOwner(owner, flow).orElse(null);
         if (other == null) {
-            owners.requestFromOthers(owner, flow); // this replica may have overwritten another peer's replica
+            owners.requestFromOthers(owner, flow); // ask for a resend, in case this replica overwrote another peer's
             return false;
         }
         List<FlowRecord> batch = handovers.computeIfAbsent(other, _ -> new ArrayList<>());
@@ -335,10 +341,11 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.addRefused(flows.of(flow), now));
         flows.flag(flows.of(result.unknown()));
-        // This node still owns the flows in result.kept(), but the peer claims them too. Queue these conflicts to be
-        // resolved later.
+        // This node still owns the flows in result.kept(), but the peer claims them too. Queue these flows, so that
+        // their ownership is decided later.
         result.kept().stream()
-                // If the peer gives up its claim, it must keep a replica. So skip flows that it cannot store.
+                // If this node stays the owner, the peer must keep a replica. So skip flows that the peer cannot store
+                // as replicas.
                 .filter(flow -> owners.supports(owner, flow))
                 .forEach(flow -> requests.addConflict(flows.of(flow), owners.ownBucket(flow), now));
         if (!conflicts.isEmpty()) {

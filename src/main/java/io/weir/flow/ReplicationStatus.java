@@ -41,16 +41,16 @@ public record ReplicationStatus(
      * The replication status of one peer.
      *
      * @param told whether we have sent all our flows
-     * @param inSync whether we have received all its flows
-     * @param shadows its flows that we store
+     * @param inSync whether we have received all of the peer's flows
+     * @param shadows how many of the peer's flows we store
      * @param underwayBytes bytes sent but not yet acknowledged
      * @param sentBytes bytes sent since the link came up
      * @param receivedBytes bytes received since this node started
      * @param restarts the number of full resyncs
      * @param repairs the number of partial resyncs
-     * @param refused its flows that did not fit here
-     * @param kept its flows that we forward ourselves
-     * @param unknown its flows whose target we do not know
+     * @param refused how many of the peer's flows did not fit into our table
+     * @param kept how many of the peer's flows we forward ourselves
+     * @param unknown how many of the peer's flows have a target that we do not know
      */
     public record Peer(
             boolean linked,

@@ -29,7 +29,10 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationThread.class);
 
-    /** About one second of events at 16,000 connections/s. Takes up to 10 MB. */
+    /**
+     * Each connection causes several events, so this is enough for about one second at 16,000 connections/s. A full
+     * queue takes up to 10 MB.
+     */
     private static final int EVENT_QUEUE_CAPACITY = 65_536;
 
     private static final int FRAME_QUEUE_CAPACITY = 64;

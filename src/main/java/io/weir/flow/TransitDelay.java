@@ -7,8 +7,8 @@ package io.weir.flow;
 final class TransitDelay {
 
     /**
-     * Delays below this value are not added to a replicated flow's age. The data path tolerates an error of up to 500
-     * ms in that age.
+     * A replicated flow's age is corrected for network delay, unless the delay is below this value. Such a small delay
+     * is harmless, because the data path tolerates an age error of up to 500 ms.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 

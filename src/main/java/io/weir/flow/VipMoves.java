@@ -13,9 +13,9 @@ import java.util.Set;
  * After a failover, moves idle TCP flows to the new master. Normally, a node takes over a flow when one of its packets
  * arrives. Idle flows have no packets, so the new master's limits and admin commands would miss them.
  *
- * <p>When a node gains a VIP, it therefore claims that VIP's flows. This does not work if only a gateway address moves,
- * so the old master also sends TCP keepalives to clients and targets. Their replies reach the new master, which then
- * takes over the flows.
+ * <p>When a node gains a VIP, it therefore claims that VIP's flows. If only a gateway address moves, no flow matches
+ * that address. So the old master also sends TCP keepalives to clients and targets. Their replies reach the new master,
+ * which then takes over the flows.
  *
  * <p>A cloud takes seconds to reroute a VIP. Until then, those replies reach the old master, which takes the flows
  * back. So after the rerouting, the new master claims the flows and sends its own keepalives; see {@link #routed}.
@@ -54,8 +54,8 @@ final class VipMoves {
 
     void routed(Set<IpAddress> moved, long now) {
         gained.addAll(moved);
-        // Two nodes may now own the same flow. Send TCP keepalives to its client and target: the node that gets the
-        // replies keeps the flow.
+        // After an address has moved, two nodes may own the same flow. Send TCP keepalives to the flow's client and
+        // target: the node that gets the replies keeps the flow.
         needsProbes = true;
         changedAt = now;
     }
@@ -77,7 +77,8 @@ final class VipMoves {
     }
 
     /**
-     * Whether this is an open TCP flow whose VIP has moved to this node. Taking over a closed flow would log it twice.
+     * Whether this is an open TCP flow whose VIP has moved to this node. Closed flows are not taken over, because both
+     * the old owner and this node would log them.
      */
     private boolean hasMovedHere(FlowRecord flow) {
         return flow.protocol() == Protocol.TCP

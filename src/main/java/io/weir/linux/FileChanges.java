@@ -150,7 +150,7 @@ public final class FileChanges implements AutoCloseable {
             entries.add(new DirectoryEntry(directory, name));
         }
         if ((mask & RENAMED) != 0) {
-            writing = false; // stop waiting for the writer: the rename may have replaced its file
+            writing = false; // a rename may have replaced the watched file, so stop waiting for the write to end
         }
         if ((mask & WATCH_REMOVED) != 0) {
             directories.remove(watch);

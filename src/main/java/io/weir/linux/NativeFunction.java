@@ -39,7 +39,7 @@ public final class NativeFunction {
 
     /**
      * Calls any native function. All arguments are declared as pointers, so that Java keeps their memory alive during
-     * the call.
+     * the call. An integer is passed as a pointer with that value.
      */
     private static final MethodHandle CALL = LINKER.downcallHandle(
             FunctionDescriptor.of(JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS),

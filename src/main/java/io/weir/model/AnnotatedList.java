@@ -44,10 +44,10 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     }
 
     /**
-     * Returns a copy of the list with {@code note} attached.
+     * Returns a copy of the list with an extra value, {@code note}, attached.
      *
-     * @param defaultValue the note's default. A list can have several kinds of notes, and each kind is identified by
-     *     its default
+     * @param defaultValue the note's default. It is also the key under which the note is stored, so each note on a list
+     *     needs a different default
      */
     public static <T, N> List<T> of(List<T> elements, N note, N defaultValue) {
         if (!(elements instanceof AnnotatedList) && Objects.equals(note, defaultValue)) {
@@ -66,7 +66,7 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
                 : elements;
     }
 
-    /** Returns an immutable copy. Unlike {@link List#copyOf}, this keeps the values attached to an AnnotatedList. */
+    /** Returns an immutable copy. Unlike {@link List#copyOf}, this does not turn an AnnotatedList into a plain list. */
     public static <T> List<T> copyOf(List<T> list) {
         return list instanceof AnnotatedList ? list : List.copyOf(list);
     }

@@ -67,7 +67,7 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
      *
      * @param name the name of the protocol in BIRD
      * @param state the BGP state as BIRD names it, in lower case
-     * @param exported the VIPs and source prefixes that were announced to the neighbour; see {@link #text}
+     * @param exported the VIPs and NAT source prefixes that were announced to the neighbour, formatted by {@link #text}
      * @param error why the session last ended; may be empty
      */
     public record Session(String name, String neighbor, String state, List<String> exported, String error) {

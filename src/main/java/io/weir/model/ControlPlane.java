@@ -97,7 +97,7 @@ public record ControlPlane(
         public static final int MAX = 100_000_000;
 
         public enum Count {
-            /** Counts each packet that would open a connection, even if its source address is forged. */
+            /** The rate limit counts each packet that would open a connection, even if its source address is forged. */
             ATTEMPTS,
             /** Counts only completed TCP handshakes, so forged SYNs use no tokens. UDP is not limited. */
             HANDSHAKES

@@ -88,8 +88,10 @@ public record HealthCheck(
     }
 
     /**
-     * Returns a copy that expects these HTTP status codes. A check stores its {@link #options()} inside its list of
-     * codes, so passing another check's list may copy that check's options too.
+     * Returns a copy that expects these HTTP status codes.
+     *
+     * <p>A check's {@link #options()} are attached to its list of codes, as an {@code AnnotatedList}. If {@code codes}
+     * is such a list from another check, the copy gets that check's options too.
      */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));
@@ -110,8 +112,8 @@ public record HealthCheck(
     /** Returns a string that identifies this check across nodes and Weir versions. */
     public String identity() {
         return withCodes(expectedCodes.stream().sorted().toList()).values().stream()
-                        // Older Weir versions have no check options. Omit default options, so that old and new versions
-                        // return the same string.
+                        // Omit the options if they are the defaults. The string then matches that of a peer with an
+                        // older Weir version, which has no check options.
                         .filter(value -> !value.equals(CheckOptions.NONE))
                         .map(Object::toString)
                         .collect(Collectors.joining("\n"))

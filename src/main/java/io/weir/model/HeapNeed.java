@@ -37,8 +37,8 @@ public final class HeapNeed {
     private HeapNeed() {}
 
     /**
-     * Limits memory use when host names resolve to many addresses. Each name's first address is not counted, because
-     * the configuration's heap estimate covers that address.
+     * The memory budget for host names that resolve to several addresses. Each name's first address is not counted,
+     * because it is already included in the configuration's estimated size.
      *
      * @param bytes the heap available for additional addresses
      * @param each for each host name, the bytes that one more address takes

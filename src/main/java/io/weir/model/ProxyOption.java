@@ -91,7 +91,10 @@ public final class ProxyOption<T> {
 
     public static final ProxyOption<UseBackups> USE_BACKUPS = new ProxyOption<>("useBackups", UseBackups.FIRST);
 
-    /** Whether traffic returns from a backup to a recovered target automatically, without {@code weir undrain}. */
+    /**
+     * Whether traffic returns from a backup to a recovered target automatically. If false, a failed target stays
+     * drained until the operator runs {@code weir undrain}.
+     */
     public static final ProxyOption<Boolean> FAILBACK = new ProxyOption<>("failback", true);
 
     /** The maximum for {@link #RETRIES}. The data path counts retries in four bits. */

@@ -16,7 +16,10 @@ public final class SourceNetworks {
 
     private SourceNetworks() {}
 
-    /** Checks that connections from this NAT source address would survive a BGP failover. Returns a warning if not. */
+    /**
+     * Returns a warning if connections that use this NAT source address would break when BGP moves them to another
+     * node.
+     */
     public static Optional<String> risk(IpAddress address, Proxy proxy, Settings settings) {
         if (proxy.sourceAddresses(settings).stream().noneMatch(listed -> listed.family() == address.family())) {
             return Optional.of("connections of " + proxy.name() + " end when routers send them to another node: write"

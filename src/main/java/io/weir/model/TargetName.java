@@ -13,7 +13,7 @@ public record TargetName(String text) {
     private static final String NAME_AND_PORT =
             "(?=[^:]*[A-Za-z_-]|[0-9]+$)[A-Za-z0-9._-]{1," + Destination.MAX_HOST_LENGTH + "}(:[0-9]{1,5})?";
 
-    /** Accepts text such as "web1", "web1:80" or "10.0.0.1". Use {@link #address} for "10.0.0.1:80". */
+    /** Parses text such as "web1", "web1:80" or "10.0.0.1". For an IP address with a port, use {@link #address}. */
     public static Optional<TargetName> of(String text) {
         return IpAddress.tryParse(text.replaceFirst(BRACKETED, "$1"))
                 .map(IpAddress::toString)

@@ -33,7 +33,7 @@ public record TargetSource(Kind kind, String location) {
         }
     }
 
-    /** Rejects a location that looks like a port, because {@code file:80} would be parsed as HOST:PORT. */
+    /** Rejects a file or SRV name that looks like a port, because {@code file:80} would be parsed as HOST:PORT. */
     public TargetSource {
         if (isPort(location)) {
             throw new IllegalArgumentException("'" + location + "' looks like a port");

@@ -62,7 +62,7 @@ public final class Daemon implements Configurations, AutoCloseable {
     private final Rebalancer rebalancer;
     private final Scheduler scheduler = new Scheduler();
 
-    /** Empty until startup ends, because creating it reports readiness to systemd. */
+    /** Empty until startup ends, because the notifier's constructor tells systemd that the node is ready. */
     private volatile Optional<SystemdNotifier> systemd = Optional.empty();
 
     /** @throws IllegalStateException if a port is in use; the node is then stopped and its setup is undone */
@@ -158,8 +158,8 @@ public final class Daemon implements Configurations, AutoCloseable {
     }
 
     /**
-     * Reloads if the configuration file changed during startup. Does not reload if only the checksums of access list
-     * files changed.
+     * Reloads if the configuration file itself changed during startup. A ".checksum" difference is ignored, because it
+     * comes from a separate access list file.
      */
     private void reloadIfChanged(ConfigSource config) {
         try {

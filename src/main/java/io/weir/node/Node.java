@@ -220,7 +220,8 @@ public final class Node implements AutoCloseable {
         this.operations = new NodeOperations(local, sharedConfig.revisions(), this::applySettings);
         clusterService.ifPresent(cluster -> {
             cluster.start(engine, probes, dataplane, scheduler);
-            // Resources close in reverse order. Add the cluster again, so that it closes before the engine it uses.
+            // The cluster uses the engine, so it must close first. Resources close in reverse order, so add the cluster
+            // here, even though it was already added before the engine.
             resources.add(cluster, ClusterService::close);
         });
 
@@ -228,7 +229,7 @@ public final class Node implements AutoCloseable {
         stateStore.start();
         pools.start();
         NodeOutages.register(this, pinPath, pinLock.isAdopted());
-        // Resources close in reverse order. Add this one last, so that polling stops first.
+        // Resources close in reverse order. Add the outage poller last, so that it stops before the parts it watches.
         resources.add(new Scheduler(), Scheduler::close).every("outages", OutageWatch.INTERVAL, outages::poll);
     }
 

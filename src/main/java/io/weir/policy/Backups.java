@@ -28,8 +28,8 @@ public record Backups(int minTargets, UseBackups use) {
         }
 
         /**
-         * Whether the target can take traffic. To avoid a needless failover, assume that it is healthy until a failure
-         * is confirmed.
+         * Whether the target can take traffic. To avoid a needless failover, a target counts as healthy if it has not
+         * been checked yet, or if only a peer reports it as failed.
          */
         private boolean canServe() {
             return (origin == UnhealthyOrigin.NONE ? asActive() : asActive().without(Cause.UNHEALTHY)).isAvailable();

@@ -14,7 +14,10 @@ public sealed interface Decision {
     /** This node no longer runs health checks on the target. */
     record Unchecked(ProxyTarget target) implements Decision {}
 
-    /** The target's circuit breaker has opened, from the closed or the half-open state. */
+    /**
+     * The target's circuit breaker has opened, from the closed or the half-open state. {@code held} is true if an
+     * operator opened it.
+     */
     record Opened(ProxyTarget target, boolean held, String why) implements Decision {}
 
     record Closed(ProxyTarget target) implements Decision {}

@@ -78,7 +78,8 @@ public record Imbalance(List<Load> loads, int reconnecting) {
         int[] weights = new int[surplus.length];
         for (int i = 0; i < weights.length; i++) {
             if (surplus[i] < 0) {
-                // The least-connections algorithm already favours underloaded targets, so normal weights suffice.
+                // Weight the target by the number of connections that it lacks. With least-connections, keep its normal
+                // weight, because that algorithm already favours underloaded targets.
                 weights[i] = isLeastConnections ? loads.get(i).weight() : -surplus[i];
             }
         }
@@ -90,8 +91,8 @@ public record Imbalance(List<Load> loads, int reconnecting) {
     }
 
     /**
-     * Returns each target's slot count during a rebalance. The minimum is 1: a target without slots would lose its UDP
-     * flows and pending handshakes, and could not serve as a fallback.
+     * Returns each target's number of Maglev slots during a rebalance. Each target gets at least one slot, so that it
+     * keeps its UDP flows and pending handshakes, and can still serve as a fallback.
      *
      * @param steering the temporary weights; at least one must be positive
      */

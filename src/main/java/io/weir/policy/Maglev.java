@@ -95,7 +95,8 @@ public final class Maglev {
             this.skip = new int[order.length];
             this.slots = new int[size];
             this.taken = new long[(size + 63) / 64];
-            // This length affects only speed. A length proportional to the square root of the table size is fastest.
+            // The length of freeSlots affects only speed. A length proportional to the square root of the table size is
+            // fastest.
             this.freeSlots = new int[(int) Math.sqrt(size / 5.0)];
             for (int rank = 0; rank < order.length; rank++) {
                 long hash = hash(names[order[rank]]);
@@ -108,7 +109,7 @@ public final class Maglev {
         int[] fill(int[] quotas, int[] order) {
             int rounds = Math.min(MAX_ROUNDS, Arrays.stream(quotas).max().orElseThrow());
             // Spread each target's quota of slots evenly over the rounds. For example, a quota of 10 in 4 rounds is
-            // taken as 2, 3, 2, 3. The inner loop divides by repeated subtraction, which is faster here.
+            // taken as 2, 3, 2, 3. The while loop computes due / rounds by repeated subtraction, which is faster here.
             int[] carry = new int[quotas.length];
             int free = size;
             for (int round = 0; round < rounds; round++) {

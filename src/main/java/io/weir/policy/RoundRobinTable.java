@@ -20,7 +20,10 @@ public final class RoundRobinTable {
 
     private RoundRobinTable() {}
 
-    /** Returns the possible table sizes, best first. The best is a multiple of the round-robin cycle. */
+    /**
+     * Returns the possible table sizes, best first. The best size holds a whole number of round-robin cycles. For
+     * example, the weights 2 and 1 give a cycle of 3 slots.
+     */
     public static List<Integer> sizes(int[] weights, List<Integer> defaults) {
         int divisor = gcd(weights);
         long cycle = Arrays.stream(weights).asLongStream().sum() / divisor;

@@ -32,7 +32,8 @@ public sealed interface SharedFact {
     /**
      * A target's health as reported by one node. The latest report wins.
      *
-     * @param verified false if the node only assumes that the target is healthy
+     * @param verified false if "healthy" is only provisional, for example because the node has stopped checking the
+     *     target
      * @param manual whether an operator set the result, which then holds until the checks change the target's status
      */
     record Health(boolean healthy, String error, boolean verified, boolean manual, HybridTime at)
@@ -72,8 +73,9 @@ public sealed interface SharedFact {
     record Circuit(long epoch, boolean open, boolean held, String reason, HybridTime at) implements SharedFact {
 
         /**
-         * Ranks conflicting reports about a circuit. If their epochs are equal, "open" outranks "closed", so a node
-         * with stale state cannot close a circuit that has reopened.
+         * Ranks conflicting reports about a circuit. The epoch increases each time the circuit closes, so within one
+         * epoch, "open" is newer than "closed" and outranks it. A stale report therefore cannot close a reopened
+         * circuit.
          */
         private static final Comparator<Circuit> ORDER = Comparator.comparingLong(Circuit::epoch)
                 .thenComparing(Circuit::open)

@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  */
 public record Trial(long since, double firstShare, Sample seen, OptionalLong filledAt, OptionalLong passedAt) {
 
-    /** Below 1% of its normal weight, a target might get no traffic at all. */
+    /** A target on trial starts with at least 1% of its normal weight. With less, it might get no traffic at all. */
     private static final double MIN_SHARE = 0.01;
 
     private static final double MAX_FIRST_SHARE = 0.25;
@@ -43,8 +43,9 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
     }
 
     /**
-     * Returns the target's weight multiplier while its circuit breaker is half-open. The multiplier doubles until
-     * enough trial connections have started. It is then 0 while the breaker waits for their results.
+     * Returns the target's weight multiplier while its circuit breaker is half-open. The multiplier doubles every
+     * {@code stepMs} until enough trial connections have started. It is then 0 while the breaker waits for their
+     * results.
      */
     double share(long stepMs, long now) {
         // Keep doubling the target's weight, so that it gets its trial connections even if traffic is low.

@@ -6,7 +6,7 @@ import java.util.stream.IntStream;
 
 /** Why a target is only presumed unhealthy. Such a target can still be used as a last resort. */
 public enum UnhealthyOrigin {
-    /** The normal case: neither reason below applies. */
+    /** The normal case: the target is either healthy or known to be unhealthy. */
     NONE,
     /** The target passed this node's last check, but a peer reports it as failed. The peer itself may be at fault. */
     REPORTED,
@@ -18,7 +18,8 @@ public enum UnhealthyOrigin {
      * only a peer reports as failed. The second choice is targets that have not been checked yet.
      *
      * @param origins why each candidate counts as unhealthy, in the order of the candidates
-     * @param whenNoTarget REJECT rules out the second choice, as an unchecked target could be a standby database
+     * @param whenNoTarget with REJECT, unchecked targets are never used, because one of them could be a standby
+     *     database that must not get clients
      */
     public static List<Candidate> readmitted(
             List<Candidate> candidates, List<UnhealthyOrigin> origins, WhenNoTarget whenNoTarget) {

@@ -65,7 +65,8 @@ public final class Weights {
         }
 
         /**
-         * All targets have failed, so Weir uses the configured weights. {@code own} holds this target's failure cause.
+         * All targets have failed, so Weir uses the configured weights. {@code own} is the failure cause of the target
+         * whose weight is being explained.
          */
         record AllFailed(Cause own) implements Reason {
             @Override
@@ -126,8 +127,8 @@ public final class Weights {
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);
-            // If no target is fully available, fall back to the configured weights. Without this fallback, targets with
-            // a half-open circuit breaker would get all the traffic.
+            // If no target is fully available, fall back to the configured weights. Otherwise a target with a half-open
+            // circuit breaker could be the only one with any weight, and get all the traffic.
             exact[i] = anyAvailable ? share(candidate) : lastResortShare(candidate, rejects);
             if (!candidate.isSpare()) {
                 configured.accept(candidate.weightPerAddress());
@@ -150,8 +151,8 @@ public final class Weights {
     }
 
     /**
-     * Scales the weights to add up to {@code total}. In small groups the sum may be a little off, so that equal weights
-     * stay equal.
+     * Scales the weights to add up to {@code total}. In small groups, each weight may be rounded separately, so that
+     * equal weights stay equal. The sum can then be a little off.
      */
     private static int[] shares(int[] parts, int total) {
         if (total >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {
@@ -213,7 +214,7 @@ public final class Weights {
         };
     }
 
-    /** Returns the explanation that is shown for the weight of each healthy target in the group. */
+    /** Explains why the group's healthy targets have their current weights. */
     private static Reason healthyReason(List<Candidate> candidates) {
         Set<Cause> causes = EnumSet.noneOf(Cause.class);
         for (Candidate candidate : candidates) {

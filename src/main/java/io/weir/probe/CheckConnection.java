@@ -102,7 +102,8 @@ final class CheckConnection implements AutoCloseable {
     }
 
     /**
-     * Probes the port with SYN, SYN-ACK, RST. MySQL would count a full handshake as a failed login.
+     * Probes the port without completing the handshake: SYN, SYN-ACK, RST. A server such as MySQL would count a full
+     * handshake as a failed login.
      *
      * <p>Disabling TCP_QUICKACK holds back our ACK for 200 ms, which normally gives us time to send the RST.
      */

@@ -18,7 +18,10 @@ import java.util.function.Supplier;
 /** Runs individual health checks. Each check gets its own virtual thread and an ordinary kernel socket. */
 public final class HealthChecks implements AutoCloseable {
 
-    /** If a check through the VIP fails, Weir also connects to the target directly, with this timeout. */
+    /**
+     * If a DSR health check to the VIP fails, Weir also connects to the target's own address to narrow down the cause.
+     * This is the timeout for that connection.
+     */
     private static final Duration FALLBACK_TIMEOUT = Duration.ofMillis(250);
 
     private final Tls tls;

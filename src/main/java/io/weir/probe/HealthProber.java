@@ -113,8 +113,8 @@ public final class HealthProber implements AutoCloseable {
 
         /** Whether this check may have failed only because our own link was still down. If so, it should be retried. */
         boolean mayHaveBegunWithoutLink(CheckResult result) {
-            // The link-up event may arrive after this result. So use the previous check's error to tell whether the
-            // link was down.
+            // Use the previous check's error to tell whether our own link was down. Link events cannot be used for
+            // this, because they may arrive after this result.
             return track.status() == Status.UNHEALTHY
                     && last.orElse(null) instanceof CheckResult.Failed previous
                     && previous.error().isLocalFault()
@@ -126,7 +126,7 @@ public final class HealthProber implements AutoCloseable {
             if (!other.equals(probe)) {
                 track = track.under(other.check());
             }
-            // Always store the new probe, because the old one would keep an outdated Proxy object in memory.
+            // Store the new probe even if it equals the old one, which would keep an outdated Proxy object in memory.
             probe = other;
         }
     }
@@ -266,7 +266,7 @@ public final class HealthProber implements AutoCloseable {
         if (isOutdated || !entry.probe.equals(probe)) {
             enqueue(target);
         } else if (entry.mayHaveBegunWithoutLink(result)) {
-            entry.last = Optional.of(result); // remember this failure, so that the check is retried only once
+            entry.last = Optional.of(result); // makes the condition above false next time, so we retry only once
             enqueue(target);
         } else {
             entry.last = Optional.of(result);

@@ -35,7 +35,7 @@ record MysqlCheck() implements Check {
 
     private static final int SIGNATURE_BYTES = 64;
 
-    /** The highest sequence number that we send during login. */
+    /** The highest MySQL packet sequence id that the check sends during login. */
     private static final int LAST_LOGIN_PACKET = 15;
 
     /**

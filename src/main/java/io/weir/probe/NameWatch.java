@@ -101,8 +101,8 @@ public final class NameWatch implements AutoCloseable {
     }
 
     /**
-     * Estimates the heap use of a name's addresses. An address that is no longer in use costs a quarter as much as an
-     * active one, because it has no health checks or metrics.
+     * Estimates the heap use of a name's current and former addresses. A former address counts only a quarter, because
+     * it has no health checks or metrics.
      */
     private long heapUse(NameStatus name) {
         return budget.need(name.host(), name.addresses().size() + name.former().size() / 4);
@@ -124,7 +124,7 @@ public final class NameWatch implements AutoCloseable {
     }
 
     /**
-     * Saves the results of the caller's own DNS lookups in the cache file.
+     * Saves DNS results that were obtained outside this class in the cache file.
      *
      * @param names the addresses of each host name. An empty list does not overwrite the cached addresses
      */

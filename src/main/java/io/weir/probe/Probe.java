@@ -41,8 +41,8 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns a copy that connects the way the proxy does, e.g. with a PROXY header. If the check uses a separate port,
-     * it still makes a plain connection by default.
+     * Returns a copy that connects the way the proxy does, e.g. with a PROXY header. By default, this does not apply to
+     * a check whose port differs from the target's port.
      */
     public Probe behind(Proxy proxy) {
         List<Integer> codes = AnnotatedList.of(check.expectedCodes(), List.of(proxy), List.of());

@@ -13,9 +13,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Kills the processes that a health check command leaves behind. Daemons are spared if the command exited by itself.
+ * Kills the processes that a health check command leaves behind. The command's whole session is killed, because
+ * programs such as timeout(1) start their own process group.
  *
- * <p>The command's whole session is killed, because programs such as timeout(1) leave its process group.
+ * <p>Daemons, which have left the session, are killed only if the command did not exit by itself.
  */
 public final class ProcessReaper implements AutoCloseable {
 

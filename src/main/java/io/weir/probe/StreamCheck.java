@@ -9,7 +9,7 @@ import java.util.List;
 /** A TCP or TLS health check. It connects, and can then send configured data and check the response. */
 record StreamCheck() implements Check {
 
-    /** How long to wait for a MySQL server's greeting. */
+    /** How long {@link #connectOnly} waits for a greeting, in case the target is a MySQL server. */
     private static final int GREETING_TIMEOUT_MS = 100;
 
     @Override
@@ -30,8 +30,8 @@ record StreamCheck() implements Check {
         }
         Socket socket = connection.openStream();
         CheckResult result = connection.passed("connected");
-        // Try a MySQL login, in case the target is a MySQL server. MySQL blocks a host after too many connections
-        // without a login.
+        // The target may be a MySQL server, which would block this host after too many connections without a login
+        // attempt. So try to log in.
         try {
             socket.setSoTimeout(GREETING_TIMEOUT_MS);
             MysqlCheck.logIn(

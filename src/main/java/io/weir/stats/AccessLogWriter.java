@@ -108,7 +108,10 @@ final class AccessLogWriter implements AutoCloseable {
         return failure.or(() -> overflow).map(cause -> file.path() + ": " + cause);
     }
 
-    /** Whether log lines were dropped in the last minute. This works even while the disk blocks the writer thread. */
+    /**
+     * Whether log lines were dropped in the last minute. This method does not depend on the writer thread, which may be
+     * blocked by the disk.
+     */
     private synchronized boolean lostRecently(long nowNanos) {
         long lost = closedFlows.lost();
         if (lost != lostBefore) {

@@ -8,7 +8,8 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * One entry in the log of connection failures. An attempt counts as failed even if Weir then tried another target.
+ * One entry in the log of connection failures. A failure to reach a target is logged even if Weir then tried another
+ * target.
  *
  * @param proxy the proxy's name, if it still exists
  * @param target the chosen target, if any

@@ -23,7 +23,7 @@ public sealed interface FlowEvent {
      *
      * @param proxy the proxy's name; empty if the proxy was removed before the event was read
      * @param target the target; empty if it was removed before the event was read
-     * @param splice the result of SNI routing; present if the listener read the connection's TLS ClientHello
+     * @param splice the connection's TCP sequence offset and window scales; present only with SNI routing
      */
     record Connection(
             Protocol protocol,

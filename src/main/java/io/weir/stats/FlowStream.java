@@ -24,15 +24,18 @@ public final class FlowStream implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FlowStream.class);
 
     /**
-     * The reader pauses this long to let events accumulate, because waking it costs 20 times as much as writing one
-     * event.
+     * The reader thread pauses this long, so that it handles many events per wakeup. Waking the thread costs 20 times
+     * as much as writing one event to the ring buffer.
      */
     private static final long PAUSE_NANOS = 5_000_000L;
 
     /** The pause between event batches if flows are replicated. It is short, so that peers get updates quickly. */
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
-    /** Poll at least this often, because the old BPF programs cannot wake us during an upgrade. */
+    /**
+     * Poll at least this often. During an upgrade, the previous version's BPF programs still run and cannot wake this
+     * thread.
+     */
     private static final int MAX_WAIT_MS = 200;
 
     private static final int BATCH_SIZE = 4096;
@@ -165,7 +168,7 @@ public final class FlowStream implements AutoCloseable {
      * A request to send TCP keepalives on a connection; see {@code bpf/flow/probe.h}.
      *
      * @param source the client as the target sees it
-     * @param target empty if unknown, or with direct server return
+     * @param target empty if the target is unknown or the connection uses direct server return
      * @param isDeleted true if this node has deleted the connection. The answer to a keepalive then provides the
      *     sequence numbers for resetting both ends
      */

@@ -47,8 +47,10 @@ public record RawEvent(
     public record FlagsChanged(Duration age, Duration idle, int flags) implements Change {}
 
     /**
-     * Asks user space to send TCP keepalives to both ends of a connection. If {@code isDeleted} is true, Weir is
-     * resetting the connection, and needs the sequence numbers in the answers to build valid RSTs.
+     * Asks user space to send TCP keepalives to both ends of a connection.
+     *
+     * @param isDeleted true if Weir is resetting the connection. The answers to the keepalives reveal the sequence
+     *     numbers that the RSTs need
      */
     public record ProbeDue(boolean isDeleted) implements Change {}
 }

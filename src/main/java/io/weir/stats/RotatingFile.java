@@ -76,7 +76,7 @@ final class RotatingFile implements AutoCloseable {
 
     FileChannel open() throws IOException {
         if (current.isEmpty()) {
-            // Avoid O_APPEND: on some file systems, it prevents truncation.
+            // Avoid O_APPEND: on some file systems, it would stop trimPartialLine() from truncating the file.
             OwnFiles.Opened opened = OwnFiles.open(path, OwnFiles.FOR_GROUP);
             FileChannel channel = opened.channel();
             try {

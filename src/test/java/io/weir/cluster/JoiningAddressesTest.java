@@ -11,8 +11,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests which addresses count as "joining". The readiness check and {@code weir cluster sync} wait for the nodes at
- * these addresses to join the cluster.
+ * Tests which peers a node still expects to join the cluster. The readiness check and {@code weir cluster sync} wait
+ * for these peers.
  */
 class JoiningAddressesTest {
 
@@ -26,21 +26,21 @@ class JoiningAddressesTest {
     private final PeerSearch search = new PeerSearch(List.of(SEED), SELF, aliases, Duration.ofSeconds(10));
 
     @Test
-    void a_node_stops_waiting_for_a_reachable_seed_after_the_join_timeout() {
+    void a_node_stops_waiting_for_a_seed_node_that_does_not_join_within_the_timeout() {
         assertThat(search.joining(_ -> false, 0)).containsExactly(SEED);
         assertThat(search.joining(_ -> false, TIMEOUT_NANOS - 1)).containsExactly(SEED);
         assertThat(search.joining(_ -> false, TIMEOUT_NANOS)).isEmpty();
     }
 
     @Test
-    void a_refused_connection_resets_the_join_timeout() {
+    void the_timeout_for_a_seed_to_join_restarts_after_the_seed_refuses_a_connection() {
         assertThat(search.joining(_ -> false, 0)).containsExactly(SEED);
         assertThat(search.joining(_ -> true, TIMEOUT_NANOS)).isEmpty();
         assertThat(search.joining(_ -> false, TIMEOUT_NANOS + 1)).containsExactly(SEED);
     }
 
     @Test
-    void a_node_does_not_wait_for_a_seed_that_is_an_alias_of_a_member() {
+    void a_node_does_not_wait_for_a_seed_that_has_already_joined_under_another_address() {
         // SEED is a host name for PEER, which has already joined.
         aliases.learn(SEED, PEER, 0);
         members.add(PEER);

@@ -96,7 +96,7 @@ class MembershipTest {
 
     @Test
     void a_joining_node_does_not_wait_for_a_seed_that_closes_every_connection() throws IOException {
-        // Each test node sits behind a TCP proxy. With node 2 down, connections to it are accepted and then closed.
+        // Node 2 is never started. The TCP relay in front of it still accepts connections, and then closes them.
         try (LoopbackCluster cluster = new LoopbackCluster(2)) {
             Membership node = cluster.start(1);
             Await.until(

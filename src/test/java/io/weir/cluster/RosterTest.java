@@ -65,7 +65,7 @@ class RosterTest {
     }
 
     @Test
-    void a_node_may_connect_to_a_peer_through_a_vip_only_until_that_peer_joins() {
+    void a_peer_may_be_contacted_at_an_alias_address_only_until_it_joins_the_cluster() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.checkDialed(vip, LB2, ADDRESS)).isEqualTo(DialResult.WANTED);
         peers.added(LB2, BOOT_ID, ADDRESS, 0);

@@ -51,7 +51,7 @@ class FilePathsTest {
     }
 
     @Test
-    void a_new_configuration_may_keep_or_omit_the_current_file_paths() {
+    void a_configuration_sent_to_the_api_may_leave_file_paths_unchanged_or_omit_them() {
         assertThat(FilePaths.forbiddenChanges(config(ALL_PATH_SETTINGS), config(ALL_PATH_SETTINGS)))
                 .isEmpty();
         assertThat(FilePaths.forbiddenChanges(config(ALL_PATH_SETTINGS), config("")))

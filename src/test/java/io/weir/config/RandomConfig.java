@@ -182,7 +182,7 @@ final class RandomConfig {
         return new Endpoint(address, Optional.empty(), isMultiPort && random.nextBoolean() ? 0 : port());
     }
 
-    /** Returns a disabled health check (type NONE), for use with targets that have no port. */
+    /** Returns a disabled health check (type NONE), for targets that have no port that a check could connect to. */
     private HealthCheck disabledCheck() {
         HealthCheck check = healthCheck();
         return new HealthCheck(

@@ -43,7 +43,7 @@ class StoredListTest {
     }
 
     @Test
-    void an_embedded_access_list_in_format_1_is_readable_without_its_source_file() {
+    void an_access_list_embedded_in_the_configuration_text_is_readable_without_its_original_file() {
         assertThat(StoredList.embed(TEXT, List.of(StoredList.of(LIST, "lb 1", 1_790_000_000_000L))))
                 .isEqualTo(TEXT + FORMAT_1);
         assertThat(allowedPrefixes(TEXT + FORMAT_1)).isEqualTo(LIST.all());
@@ -66,7 +66,8 @@ class StoredListTest {
     void a_shared_configuration_cannot_read_forbidden_files_through_path_traversal(
             String traversal, @TempDir Path otherDirectory) throws IOException {
         Files.writeString(otherDirectory.resolve("list"), "203.0.113.7\n");
-        // The access list's path must be refused even though the configuration embeds a copy of the list (FORMAT_1).
+        // The access list's path is outside the configuration directory. It must be refused even though the
+        // configuration embeds a copy of the list (FORMAT_1).
         String text = (TEXT + FORMAT_1).replaceAll("/nowhere/our.staff.txt", otherDirectory + traversal + "list");
 
         assertThatThrownBy(() -> SharedText.read(text, "revision 2", Settings.DEFAULT, Optional.empty(), Map.of()))

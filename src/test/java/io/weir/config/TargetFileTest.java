@@ -104,7 +104,7 @@ class TargetFileTest {
                         assertThatThrownBy(() -> read(truncated), truncated).isInstanceOf(InvalidFileException.class));
     }
 
-    /** In a half-written file, ":80" could be the start of ":8080". */
+    /** A file without a final newline may be half written: its last port, ":80", could be the start of ":8080". */
     @Test
     void a_file_that_looks_truncated_is_refused() throws Exception {
         assertThatThrownBy(() -> read("10.0.0.1:80", 8080)).hasMessageContaining("line 1 has no newline");
@@ -173,7 +173,7 @@ class TargetFileTest {
     /** In these targets, "srv" and "file" are host names. They do not mean an SRV record or a target file. */
     @ParameterizedTest
     @ValueSource(strings = {"srv:80", "file:8080", "file:any"})
-    void a_host_may_be_named_srv_or_file(String target) {
+    void srv_or_file_followed_by_a_port_is_parsed_as_a_host_name(String target) {
         assertThat(TargetSource.parse(target)).isEmpty();
     }
 
@@ -188,7 +188,7 @@ class TargetFileTest {
     }
 
     @Test
-    void a_revision_cannot_use_a_target_file_outside_the_configuration_directory() {
+    void a_configuration_revision_cannot_use_a_target_file_outside_the_configuration_directory() {
         assertThat(revision("web", "").proxies()).hasSize(1);
         assertThat(revision(file().toString(), "").proxies()).hasSize(1);
         for (String list : Set.of("", "\n;; weir-list 1 /run/web lb 0 0000000000000000 \n")) {

@@ -162,7 +162,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void an_address_is_kept_while_any_target_uses_it() throws Exception {
+    void an_ip_address_stays_in_the_map_of_target_hosts_while_any_target_uses_it() throws Exception {
         inNamespace(() -> {
             Endpoint sameHostTarget = Endpoint.of("10.0.2.2", 9090);
             try (KernelDataplane dataplane = open(settings)) {

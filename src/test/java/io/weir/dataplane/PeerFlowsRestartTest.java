@@ -144,7 +144,7 @@ class PeerFlowsRestartTest extends PeerFlowsFixture {
         }
     }
 
-    /** The test ends with a restart without clustering, which must drop the replicated flows of all peers. */
+    /** Also checks that a restart without clustering drops the replicated flows of all peers. */
     @Test
     void replicated_flows_of_an_unknown_peer_are_dropped_at_startup() {
         try (KernelDataplane before = open(100);

@@ -107,7 +107,7 @@ class PeerFlowsTest extends PeerFlowsFixture {
     }
 
     @Test
-    void full_nat_replicas_need_no_full_nat_listener() {
+    void a_node_without_a_full_nat_listener_can_store_and_take_over_the_full_nat_flows_of_a_peer() {
         Flow.Peer vip = flow(1).vip();
         Optional<TranslatedSource> source =
                 Optional.of(new TranslatedSource(new Flow.Peer(vip.address(), 20_000), false));
@@ -122,7 +122,7 @@ class PeerFlowsTest extends PeerFlowsFixture {
     }
 
     @Test
-    void a_replicated_flow_keeps_its_target_in_use() {
+    void a_target_counts_as_in_use_while_a_replicated_flow_points_to_it() {
         try (KernelDataplane dataplane = open(100)) {
             KernelReplicaTable replicas = dataplane.replicas(() -> PROXIES);
             assertThat(dataplane.flowsOn(1)).isZero();

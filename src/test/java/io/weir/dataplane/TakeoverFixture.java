@@ -96,7 +96,7 @@ abstract class TakeoverFixture {
     }
 
     /**
-     * Call this in a loop to simulate a crash at every step of a BPF map migration.
+     * Runs a BPF map migration and simulates a crash. Each call crashes one step later than the previous call.
      *
      * @param crashSteps collects the steps tested so far
      * @return whether the migration crashed

@@ -113,8 +113,8 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * The previous test leaves unread flow events, which this test must not count. Migrating to another ABI discards
-     * them, so the case {@code Change.ABI} must run first.
+     * The case {@code Change.ABI} must run first, because its migration discards the flow events left by the previous
+     * test. Those events would otherwise be counted here.
      */
     @ParameterizedTest(name = "another {0}")
     @EnumSource(Change.class)

@@ -37,8 +37,8 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Connection connection = lab.new Connection(server, TrafficLab.VIP)) {
             try (first) {
-                // Add and remove a wildcard listener. This leaves the VIP filter matching every address, so the next
-                // start rebuilds the filter.
+                // Make the next start rebuild the Bloom filter of VIPs. To do so, add and remove a wildcard listener,
+                // which leaves the filter matching every address.
                 first.apply(new Write.PutService(wildcardKey, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(wildcardKey));
                 first.apply(new Write.RemoveService(

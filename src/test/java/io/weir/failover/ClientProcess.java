@@ -125,8 +125,9 @@ public final class ClientProcess {
     }
 
     /**
-     * Opens the connections that are due. Short-lived ones wait one extra tick to avoid running out of file
-     * descriptors: Java frees a closed socket's descriptor only at the next {@code select()}.
+     * Opens the connections that are due. Short-lived connections are opened one tick late, so that {@code select()}
+     * runs first. Java frees the descriptors of closed sockets only in that call, and the process could otherwise run
+     * out of them.
      */
     private void openDue(long lastTick, long now) {
         for (int i = 0; i < HANDSHAKE_BATCH && !vacantSlots.isEmpty(); i++) {

@@ -10,8 +10,8 @@ import java.util.Random;
 final class PayloadPattern {
 
     /**
-     * The length of the byte pattern that all streams repeat. Each stream starts at its own offset in the pattern. The
-     * length is a prime, so that two streams rarely get the same offset.
+     * The length of the byte pattern that all streams repeat. Each stream starts at an offset that is computed modulo
+     * this length. The length is a prime, so that two streams rarely get the same offset.
      */
     private static final int PERIOD = 65_521;
 

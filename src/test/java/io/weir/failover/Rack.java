@@ -139,7 +139,8 @@ public final class Rack implements AutoCloseable {
     /** Connects a host to the switch with a veth pair, tuned to behave like a real NIC. */
     private void connectToSwitch(String role, String device, String bridge, String port, int group) {
         namespaces.connect(role, device, SWITCH, port);
-        // A veth does not filter out frames for other hosts, so turn off flooding on the switch port.
+        // Unlike a real NIC, a veth also receives frames addressed to other hosts. So keep the switch from flooding
+        // such frames to this port.
         in(
                 SWITCH,
                 "ip link set " + port + " master " + bridge + " group " + group + "; bridge link set dev " + port
@@ -182,8 +183,8 @@ public final class Rack implements AutoCloseable {
     }
 
     /**
-     * Adds a router between the client and the VIPs. Also gives each backend its own host, so that tests notice
-     * misrouted packets.
+     * Adds a router between the client and the VIPs. Also gives each backend its own host, because a shared host would
+     * accept packets that were sent to the wrong backend.
      */
     void addRouter() {
         createHost(ROUTER, 1);

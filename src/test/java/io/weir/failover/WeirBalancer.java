@@ -218,7 +218,8 @@ public final class WeirBalancer implements Balancer {
      */
     @Override
     public void eraseKernelState() {
-        // A deleted network namespace can live on for minutes, and pinned programs would stay attached there.
+        // Deleting the network namespace is not enough: it can live on for minutes, with the pinned programs still
+        // attached.
         Leftovers.remove(String.valueOf(pins.getFileName()));
     }
 

@@ -84,7 +84,9 @@ class CloseFlagsTest {
         assertThat(peer.tables.replicas).isEmpty();
     }
 
-    /** The node sends keepalive probes to detect connections that closed while the peer's daemon was down. */
+    /**
+     * A peer cannot report closed connections while its daemon is down. So the node finds them with keepalive probes.
+     */
     @Test
     void a_node_checks_for_dead_connections_after_a_peer_restarts() {
         nodes.openAndReplicate(owner, 1);

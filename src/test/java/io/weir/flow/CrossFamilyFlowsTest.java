@@ -62,7 +62,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void a_frame_of_version_7_also_carries_tcp_sequence_offsets_and_close_flags() {
+    void a_replicated_cross_family_flow_keeps_its_tcp_sequence_offsets_and_close_flags() {
         FlowRecord flow = FlowCopies.withSplice(TO_V4, Optional.of(new Flow.Splice(0xfedcba98, 8)))
                 .withCloseFlags(CLIENT_FIN);
 
@@ -72,7 +72,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void a_frame_uses_the_oldest_version_that_fits_its_flows() {
+    void a_replication_frame_uses_the_oldest_format_version_that_can_encode_its_flows() {
         FlowRecord tunnelled = FlowCopies.withDirectReturn(
                 Flows.withTarget(Flows.numbered(1), "[2001:db8:1::1]:8080"), Optional.of(DirectReturn.tunnel(6081)));
 
@@ -130,7 +130,7 @@ class CrossFamilyFlowsTest {
     void older_peers_receive_no_updates_about_cross_family_flows() {
         LockstepCluster.Node owner = nodes.add("lb-1");
         nodes.withoutCrossFamily.add(new NodeId("lb-2"));
-        nodes.add("lb-2"); // this older node fails the test if it receives an unsupported frame
+        nodes.add("lb-2"); // simulates an old version; an unsupported frame fails the test
         nodes.run(SETTLE_TIME);
         open(owner, TO_V6);
         nodes.run(SETTLE_TIME);

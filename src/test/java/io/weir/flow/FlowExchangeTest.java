@@ -44,7 +44,7 @@ class FlowExchangeTest {
      * that has just joined. That node can handle the reply only if it already knows the flow.
      */
     @Test
-    void keepalives_wait_until_a_new_peer_is_in_sync() {
+    void tcp_keepalive_probes_are_delayed_until_a_new_peer_has_received_all_flows() {
         nodes.run(Duration.ofSeconds(1));
         nodes.openAndReplicate(node1, 100);
         long before = node1.tables.probeRequests;

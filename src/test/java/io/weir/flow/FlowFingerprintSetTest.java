@@ -61,7 +61,7 @@ class FlowFingerprintSetTest {
     }
 
     @Test
-    void a_flagged_flow_stays_flagged_until_it_is_replaced_or_removed() {
+    void the_set_keeps_the_flag_bit_of_a_flow_until_the_flow_is_replaced_or_removed() {
         Seed.runCases(20, random -> {
             FlowFingerprintSet flows = new FlowFingerprintSet(SECRET);
             Set<Long> flagged = new HashSet<>();

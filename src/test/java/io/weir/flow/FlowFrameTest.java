@@ -67,7 +67,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void a_corrupted_frame_is_rejected_unless_it_is_still_a_valid_encoding() {
+    void a_corrupted_frame_is_either_rejected_or_survives_a_round_trip() {
         Seed.runCases(5_000, random -> {
             byte[] bytes = FlowFrameWriter.write(Flows.randomFrame(random));
             switch (random.nextInt(3)) {

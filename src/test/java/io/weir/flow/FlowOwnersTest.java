@@ -173,8 +173,8 @@ class FlowOwnersTest {
     @Test
     void a_surviving_node_eventually_takes_over_the_unclaimed_flows_of_a_dead_node() {
         nodes.openAndReplicate(node1, 100);
-        // node2 and lb-3 should each take half of node1's flows. But lb-3 does not exist, so node2 eventually takes
-        // them all.
+        // node2 believes that lb-3 is alive, and leaves half of node1's flows to it. But lb-3 does not exist, so node2
+        // eventually takes those too.
         nodes.kill(node1, Set.of(node2.id, new NodeId("lb-3")));
         nodes.run(Duration.ofSeconds(1));
         assertThat(node2.tables.own).hasSizeBetween(20, 80);
@@ -192,7 +192,7 @@ class FlowOwnersTest {
         nodes.start(node2, true);
         nodes.run(Duration.ofSeconds(1));
         assertThat(nodes.status(node2).peers().get(node1.id).shadows()).isEqualTo(100);
-        assertThat(node2.tables.own).isEmpty(); // no takeover yet, because node one may only be restarting
+        assertThat(node2.tables.own).isEmpty(); // no takeover yet, because node1 may only be restarting
 
         nodes.run(Duration.ofSeconds(30));
         assertThat(node2.tables.own).hasSize(100);
@@ -245,7 +245,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_restarted_node_adopts_the_flows_that_its_peer_lost() {
+    void a_restarted_node_takes_over_the_flows_of_a_peer_that_rebooted_meanwhile() {
         // Node one reboots, which empties its tables. Node two only restarts its process, so it keeps its replicas and
         // takes the flows over.
         nodes.openAndReplicate(node1, 100);

@@ -83,8 +83,8 @@ class IncomingStreamTest {
         stream.compareNow();
         assertThat(stream.isInSync()).isTrue();
         assertThat(replies).isEmpty();
-        // The peer starts to replicate. We missed the start of its stream, so we must ask it to start over. Meanwhile
-        // it still counts as in sync.
+        // The peer enables replication, but we miss the start of its stream, so we must ask it to start over. That
+        // request must not change the peer's sync status.
         receive(new FlowFrame.Changes(nextHeader(), List.of()));
         assertThat(stream.isInSync()).isTrue();
         assertThat(replies).singleElement().isInstanceOf(FlowFrame.RestartRequest.class);

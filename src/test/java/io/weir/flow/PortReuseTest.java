@@ -57,7 +57,7 @@ class PortReuseTest {
     }
 
     @Test
-    void closing_the_newer_of_two_flows_with_the_same_tuple_restores_the_replica_of_the_older_flow() {
+    void if_two_flows_share_a_tuple_and_the_newer_closes_the_older_is_replicated_again() {
         LockstepCluster.Node node2 = openTwiceWithSameTuple();
         node2.close(1);
         nodes.start(node2, true);

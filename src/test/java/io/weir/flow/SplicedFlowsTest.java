@@ -62,7 +62,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void older_peers_stay_in_sync_when_a_flow_reopens_with_or_without_sni_routing() {
+    void older_peers_stay_in_sync_when_plain_and_sni_routed_flows_replace_each_other() {
         node1.open(1);
         nodes.run(SETTLE_TIME);
         node1.tables.own.clear();
@@ -74,7 +74,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void a_new_sni_flow_overrides_a_stale_flow_on_a_node_that_runs_an_older_version() {
+    void a_stale_flow_from_an_old_version_node_does_not_replace_a_newer_sni_flow() {
         olderNode.open(1);
         nodes.run(SETTLE_TIME);
         node1.openSpliced(1, 7);
@@ -85,13 +85,13 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void a_replica_with_a_wrong_sequence_offset_is_repaired() {
+    void a_replicated_sni_flow_with_a_wrong_tcp_sequence_offset_is_repaired() {
         node1.openSpliced(1, 7);
         nodes.run(SETTLE_TIME);
         node1.tables.onEvent((_, _) -> {});
         node1.openSpliced(1, 8);
-        // node2 missed the change above. Reconnecting olderNode makes node1 rescan its flows without resending them to
-        // node2. The periodic checksum comparison should then reveal node2's stale copy.
+        // The offset changed from 7 to 8 without an event, so node2's copy is stale. Reconnecting a third node makes
+        // node1 rescan its table and update its checksum. The next checksum comparison must then repair node2's copy.
         nodes.relink(node1, olderNode);
         nodes.run(LockstepCluster.DIGEST_INTERVAL.multipliedBy(2));
         assertHasSplicedFlow(node2, 1, 8);

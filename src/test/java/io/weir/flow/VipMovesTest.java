@@ -26,7 +26,7 @@ class VipMovesTest {
         nodes.run(SETTLE_TIME);
     }
 
-    /** Connection 1 has been reset, so the new master must take over only connection 0. */
+    /** The new master must take over connection 0, which is half-closed, but not connection 1, which was reset. */
     @Test
     void a_new_vrrp_master_takes_over_connections_after_a_delay() {
         master.setCloseFlags(0, new CloseFlags(CloseFlags.CLIENT_FIN));
@@ -65,14 +65,14 @@ class VipMovesTest {
 
     /** A cloud provider may need several seconds to route the VIP to the new master. */
     @Test
-    void the_new_master_takes_over_idle_connections_even_if_rerouting_the_vip_is_delayed() {
+    void the_new_master_takes_over_idle_connections_even_if_the_cloud_is_slow_to_move_the_vip() {
         setAddresses(master);
         setAddresses(backup, VIP);
         nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));
-        // The backup has just taken over both flows, but packets still reach the old master. A packet makes the
-        // master claim that flow back. The backup gives in only if its own copy has been idle for 2 s:
+        // "backup" has just taken over both flows, but packets still reach "master", which then claims their flow
+        // back. "backup" releases a flow only if its own copy has been idle for 2 s:
         // - Flow 0 gets a packet at once, before the 2 s have passed. So both nodes own the flow.
-        // - Flow 1 gets a packet after 4 s. The backup's copy is idle by then, so only the master owns the flow.
+        // - Flow 1 gets a packet after 4 s. So "backup" releases the flow, and only "master" owns it.
         master.receivePacket(0);
         nodes.run(Duration.ofSeconds(4));
         master.receivePacket(1);
@@ -84,7 +84,7 @@ class VipMovesTest {
         backup.exchange.vipMoves.routed(Set.of(VIP), nodes.now());
         nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));
         assertThat(backup.tables.probeRequests).isEqualTo(probesBefore + 1);
-        backup.receivePacket(0); // simulates the reply to the backup's TCP probe
+        backup.receivePacket(0); // the backup's keepalive probe on connection 0 is answered
         nodes.run(Duration.ofSeconds(20));
         assertThat(master.tables.own).isEmpty();
         assertThat(backup.tables.own).containsOnlyKeys(LockstepCluster.key(0), LockstepCluster.key(1));

@@ -89,7 +89,7 @@ abstract class AddressHookCases {
     }
 
     @Test
-    void a_running_hook_is_killed_when_the_vrrp_master_becomes_the_backup() {
+    void a_running_address_hook_script_is_killed_when_the_vrrp_master_becomes_the_backup() {
         runInCloudDirectory("mkfifo -m 600 vrrp; touch hang");
         reload("", ":vrrp-notify-fifo \"%s/vrrp\"".formatted(cloudDirectory));
         notifyVrrpState("MASTER");

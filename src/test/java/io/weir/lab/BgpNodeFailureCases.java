@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests node failures in BGP clusters of three or four nodes. These tests run as part of {@link BgpTest}, because they
- * use the same network namespace names.
+ * Tests node failures in BGP clusters of three or four nodes. These tests use the same network namespace names as
+ * {@link BgpTest}. To avoid a name clash, they run as part of that class instead of in parallel with it.
  */
 abstract class BgpNodeFailureCases extends BgpFixture {
 
@@ -130,8 +130,8 @@ abstract class BgpNodeFailureCases extends BgpFixture {
     }
 
     /**
-     * Drains one server, so that its connections break if the node loses their flows. Without the drain, the node would
-     * hash such a connection to the same server again, and the test would miss the loss.
+     * Drains one server, so that the test can detect lost flows. Without the drain, a connection would survive the loss
+     * of its flow, because the node would hash it to the same server again.
      */
     private static void drain(RoutedCluster cluster, Place node) {
         Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")

@@ -205,7 +205,7 @@ class BgpTest extends BgpNodeFailureCases {
                 cluster.start(TWO);
                 cluster.awaitRoutes(ONE, TWO);
 
-                // lb-2 may still be starting, so poll until we get the expected error.
+                // While lb-2 is starting, the standby command may fail with a different error, so retry.
                 Await.until(
                         "standby is refused because of the missing connections",
                         Duration.ofMinutes(1),

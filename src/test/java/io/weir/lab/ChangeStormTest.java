@@ -157,8 +157,8 @@ class ChangeStormTest {
         }
 
         /**
-         * Opens a connection from a unique client port. Otherwise, connections through two listeners could collide at
-         * the server.
+         * Opens a connection from a unique client port. Otherwise, connections through two listeners could reach the
+         * same server with identical addresses and ports.
          */
         private Optional<OpenConnection> open(int portIndex) throws IOException {
             int configVersion = ledger.latestChange(portIndex);

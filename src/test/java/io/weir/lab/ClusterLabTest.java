@@ -242,11 +242,12 @@ class ClusterLabTest {
         Await.until("the drain is cancelled on both nodes", () -> !isDrained(1, target) && !isDrained(2, target));
     }
 
-    /** Whether both nodes are in sync, and hold two replicated flows ("shadows") between them. */
+    /** Whether both nodes are in sync, and hold a total of two replicated flows ("shadows"). */
     private static boolean haveBothConnections() {
         JsonNode first = get(1, "cluster/sync");
         JsonNode second = get(2, "cluster/sync");
-        // A reply to a keepalive probe can move a connection to the other node, so add up both nodes' counts.
+        // Either node may own a connection, because a node takes it over on any packet, even a reply to a keepalive
+        // probe. So add up both nodes' counts.
         return first.path("in-sync").asBoolean()
                 && second.path("in-sync").asBoolean()
                 && first.at("/peers/lb-2/shadows").asLong() >= 1

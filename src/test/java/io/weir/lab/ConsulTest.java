@@ -19,8 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests SRV discovery against a real Consul. By default, Consul omits the records that do not fit into a UDP answer,
- * and does not mark the answer as truncated. It omits different records each time.
+ * Tests SRV discovery against a real Consul. Weir must find all targets even if their records do not fit into a UDP
+ * answer. By default, Consul then sends a different subset each time, without marking the answer as truncated.
  */
 @LabTest
 @Tag("slow")
@@ -32,7 +32,10 @@ class ConsulTest {
      */
     private static final int INSTANCES = 120;
 
-    /** Run two round robin cycles. Just one could miss an extra instance that Weir should have removed. */
+    /**
+     * The number of round robin cycles to measure. If Weir wrongly keeps a removed instance, the real cycle is longer
+     * than expected. Measuring only one cycle could then miss that instance.
+     */
     private static final int CYCLES = 2;
 
     private static final String SERVER = "10.80.1.2";
@@ -106,7 +109,8 @@ class ConsulTest {
     @Test
     void weir_finds_all_instances_if_consul_marks_its_udp_answer_as_truncated() {
         Consul consul = Consul.start(balancer, 8600, "enable_truncate = true");
-        // Consul's truncated answer fits into 512 bytes, so the TC flag can only come from Consul, not from dnsmasq.
+        // Consul's answer fits into dnsmasq's limit of 512 bytes. So if it is marked as truncated, Consul has set the
+        // flag.
         Dnsmasq.start(balancer, "--server=/consul/127.0.0.1#8600", "--edns-packet-max=512");
         addInstances(consul, 0, 5);
         startNode();
@@ -170,7 +174,7 @@ class ConsulTest {
             return Optional.ofNullable(last.get()).filter(expected::equals);
         });
         for (int round = 0; round < 3; round++) {
-            // Wait for two more queries, because one lookup can take a UDP query and then a TCP query.
+            // Wait for one more DNS lookup. It can take two queries: one over UDP, then one over TCP.
             long minLookups = consul.srvQueryCount() + 2;
             Await.until("Weir has repeated the lookup", () -> consul.srvQueryCount() >= minLookups);
             assertThat(measureDistribution()).as(stage).isEqualTo(expected);

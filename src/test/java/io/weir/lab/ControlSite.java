@@ -75,8 +75,8 @@ final class ControlSite implements AutoCloseable {
     }
 
     /**
-     * Reloads the node with a new service on fresh ports, so that tests can share one node. Closing the result shuts
-     * down the whole site.
+     * Reloads the node with a new service on fresh ports, so that tests can share one node. The returned object shares
+     * this site, so closing it shuts down this site too.
      */
     ControlSite withNewService(int servers, String proxyOptions, String settings) {
         ControlSite next = new ControlSite(site, weir, 100 * ++serviceCount);

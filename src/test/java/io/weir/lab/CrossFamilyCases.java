@@ -130,7 +130,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void a_target_on_the_same_subnet_sees_traffic_from_the_vip() throws IOException {
+    void a_target_in_the_subnet_of_the_vip_sees_the_vip_as_the_source_address() throws IOException {
         for (String vip : OfficeNetwork.VIP.both()) {
             assertThat(requestTcpAndUdp(vip, TO_NEAR))
                     .extracting(EchoReply::address)

@@ -162,8 +162,8 @@ abstract class DashboardCases {
         BackgroundTraffic(ControlSite control) {
             clients = Thread.ofPlatform().start(() -> {
                 while (!stopped) {
-                    // Ignore the answer. The test checks only the dashboard, and connections may fail on a busy
-                    // machine.
+                    // Ignore the request's result. The test checks only the dashboard, and connections may fail on a
+                    // busy machine.
                     control.request();
                     LockSupport.parkNanos(PAUSE_NANOS);
                 }

@@ -240,7 +240,8 @@ abstract class DiagnosisCases extends ExplainCases {
         server.run("nft 'table inet mute { chain in { type filter hook input priority 0; tcp dport 101 drop; }; }'");
         byte[] hello = EchoConnection.clientHello("a.test", 0);
         Await.until("both proxies are reported", () -> {
-            // Connecting succeeds although the server is mute, because with SNI routes Weir itself answers the SYN.
+            // Connecting succeeds although the server drops the packets, because with SNI routes Weir itself answers
+            // the SYN.
             try (EchoConnection connection = EchoConnection.open(site.client(), Site.VIP_V4, 101)) {
                 connection.send(hello);
                 assertConnectFails(Site.CLIENT_V4, 102);

@@ -153,7 +153,7 @@ class DoctorSourceAddressTest {
      * file that the node writes.
      */
     @Test
-    void doctor_ignores_a_missing_or_corrupt_address_file() throws IOException {
+    void doctor_ignores_a_missing_or_corrupt_file_of_routed_source_addresses() throws IOException {
         reject("ip saddr " + SOURCE);
         // Only the configuration that "weir doctor" reads has an :address-hook. If the running node had one, it would
         // overwrite the address file that this test writes.

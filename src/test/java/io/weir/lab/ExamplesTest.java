@@ -235,7 +235,10 @@ class ExamplesTest {
         assertThat(Collections.list(registry.metricFamilySamples())).hasSize(1);
     }
 
-    /** Runs the example in a separate JVM, because virtual threads cannot switch network namespaces. */
+    /**
+     * Runs the example in a separate JVM, because its health checks use virtual threads, which cannot enter the test's
+     * network namespace.
+     */
     @Test
     @Order(4)
     void the_health_example_reports_that_a_stopped_server_is_unhealthy() {

@@ -19,8 +19,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Tests how full NAT fragments oversized IPv4 packets that have no Don't Fragment (DF) flag.
  *
- * <p>The tests add a host to the {@link OfficeNetwork} network. The link between this host and the load balancer has an MTU of
- * 1,400. The host acts as both a target and a client.
+ * <p>The tests add a host to the {@link OfficeNetwork}. The added host acts as both a target and a client, and its link
+ * to the load balancer has an MTU of 1,400.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

@@ -94,7 +94,7 @@ abstract class FullNatCases {
     }
 
     @Test
-    void a_container_sees_its_gateway_as_the_source_address() throws IOException {
+    void a_target_in_a_container_sees_connections_come_from_its_gateway_address() throws IOException {
         assertServerAndSource(office.client, TO_CONTAINER, "container", OfficeNetwork.CONTAINERS_GATEWAY);
         // A server that runs directly on the load balancer's host, outside any container, sees the client's address.
         assertServerAndSource(office.client, TO_THIS_HOST, "lb", OfficeNetwork.CLIENT);
@@ -127,7 +127,7 @@ abstract class FullNatCases {
     }
 
     @Test
-    void bulk_data_and_sni_connections_arrive_intact() throws Exception {
+    void data_arrives_intact_in_bulk_transfers_and_on_sni_routed_connections() throws Exception {
         for (String vip : OfficeNetwork.VIP.both()) {
             echo.assertRoundTrip(office.client, vip);
             try (EchoConnection connection = EchoConnection.open(office.client, vip, SniSite.PORT)) {

@@ -168,7 +168,10 @@ class FullNatChangeTest {
             }
         }
 
-        /** This test checks the client's TCP timeout counter, so it uses a client host that no other test uses. */
+        /**
+         * This test expects the client host's count of TCP timeouts to be zero, so it uses a host that no other test
+         * uses.
+         */
         @Test
         @Order(3)
         void a_connection_is_reset_immediately_if_the_data_path_has_lost_its_flow() throws IOException {
@@ -186,7 +189,7 @@ class FullNatChangeTest {
 
         @Test
         @Order(4)
-        void weir_reserves_the_high_ports_for_nat_when_necessary() throws IOException {
+        void weir_reserves_ports_for_nat_if_the_ephemeral_port_range_leaves_none_free() throws IOException {
             if (node == null || !node.isAlive()) {
                 startWithAllPortsEphemeral();
             }

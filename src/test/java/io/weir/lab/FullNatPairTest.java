@@ -17,8 +17,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests an HA pair in full NAT mode. keepalived moves the NAT source addresses together with the VIPs. The backend has
- * no default gateway. {@link PairTest} runs the same scenario with SNI routes.
+ * Tests an HA pair in full NAT mode. The backend needs no default gateway, because it replies to the NAT source
+ * addresses. keepalived moves those addresses together with the VIPs.
+ *
+ * <p>{@link PairTest} runs the same scenario with SNI routes.
  */
 @LabTest
 class FullNatPairTest {
@@ -28,7 +30,7 @@ class FullNatPairTest {
 
     @Test
     @Tag("slow")
-    void plain_tcp_connections_survive_the_failure_of_their_node() {
+    void full_nat_connections_survive_the_failure_of_their_node() {
         Leftovers.removeOrphans(PREFIX);
         try (Drill drill = new Drill(PREFIX, 2, WeirBalancer::withFullNat)) {
             assertConnectionsSurviveFailure(drill, Rack.BACKEND_PORT);

@@ -107,8 +107,8 @@ public final class Host {
     }
 
     /**
-     * Returns the command line that runs a program in the network namespace. The command does not remount /sys, because
-     * a new mount would hide the pinned BPF objects.
+     * Returns the command line that runs a program in the network namespace. Avoids {@code ip netns exec}, which would
+     * remount /sys and so hide the pinned BPF objects.
      */
     List<String> commandLine(List<String> program) {
         List<String> argv = new ArrayList<>(List.of("nsenter", "--net=" + path(namespace)));

@@ -33,13 +33,14 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <pre>ask PORT [udp] [direct] [from LAST-BYTE] [name SERVER-NAME] => BEFORE => AFTER</pre>
  *
- * Each line describes twelve connections. LAST-BYTE is the last byte of the client's address. BEFORE and
- * AFTER are the expected results before and after the server {@code a} dies:
+ * Each line describes twelve connections. {@code direct} selects the VIP for direct server return. LAST-BYTE
+ * is the last byte of the client's address. BEFORE and AFTER are the expected results before and after the
+ * server {@code a} dies:
  *
  * <ul>
  *   <li>{@code a:8 b:4}: server a answers 8 connections, and server b answers 4.
  *   <li>{@code a b}: both servers answer, in any proportion.
- *   <li>{@code ip}: a single server answers all connections.
+ *   <li>{@code one}: a single server answers all connections.
  *   <li>The suffix {@code @client}: the server sees the client's address.
  *   <li>The suffix {@code +v1}: the server receives a PROXY header.
  * </ul>

@@ -54,8 +54,8 @@ class LocalClientsTest {
         Stream.of(LOOPBACK, OfficeNetwork.BALANCER)
                 .flatMap(addresses -> addresses.both().stream())
                 .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, TARGET_PORT)));
-        // The first tests must pass without the sysctls that Weir sets for loopback targets. So add those targets
-        // later.
+        // Start without loopback targets. They make Weir change sysctls, and the first tests of this class must pass
+        // without those changes.
         node = office.startNode(
                 wildcardProxy(80, OfficeNetwork.FAR.both(), FULL_NAT_LOCAL)
                         + wildcardProxy(83, OfficeNetwork.FAR.both(), ":hairpin true :local-clients true")
@@ -179,8 +179,8 @@ class LocalClientsTest {
     }
 
     /**
-     * The test adds two host addresses and connects to them while the daemon is down. The first SYNs therefore arrive
-     * before the daemon has written the new addresses to the BPF maps.
+     * While the daemon is down, the test adds two host addresses and starts connecting to them. The data path therefore
+     * sees the first SYNs while these addresses are still missing from the BPF maps.
      */
     @Test
     @Order(9)
@@ -223,7 +223,10 @@ class LocalClientsTest {
         assertThat(steps.apply(OfficeNetwork.BALANCER.v4())).contains("by lo").doesNotContain(warning);
     }
 
-    /** With 10.78.0.1/24 on lo, Linux also accepts connections to 10.78.0.2. Weir must leave them alone. */
+    /**
+     * With 10.78.0.1/24 on lo, Linux also accepts connections to the unassigned address 10.78.0.2. Weir must not
+     * balance those connections.
+     */
     @Test
     @Order(12)
     void a_wildcard_listener_on_loopback_serves_only_assigned_addresses() throws IOException {

@@ -58,8 +58,8 @@ abstract class ManualFirewallCases {
     }
 
     /**
-     * The payloads exceed the MTU of the backend link, so Weir hands the packets to the kernel. Weir would forward
-     * small packets itself, bypassing the firewall.
+     * Weir forwards small packets itself, bypassing the firewall. So the test uses payloads that exceed the MTU of the
+     * backend link, which makes Weir hand the packets to the kernel.
      */
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "TC"})

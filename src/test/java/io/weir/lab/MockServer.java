@@ -157,7 +157,8 @@ final class MockServer implements AutoCloseable {
 
     private void answerHealthCheck(Socket socket, Request request, List<Reply> replies) throws IOException {
         boolean isHttpRequest = request.text().matches("(?s)\\w+ \\S+ HTTP/1.*");
-        // Two proxies can check the same port, one with HTTP and one with send/expect steps.
+        // Use the request to tell which kind of check this is. Two proxies can check the same port, one with HTTP and
+        // one with send/expect steps.
         boolean isHttpCheck = isHttpRequest && checks.expected().stream().anyMatch(MockServer::isHttp);
         if (!replies.isEmpty() && !isHttpCheck) {
             for (int i = 0; i < replies.size(); i++) {
@@ -214,8 +215,8 @@ final class MockServer implements AutoCloseable {
     }
 
     /**
-     * Builds one reply for each "expect" step of a health check. Send-only steps are skipped: two messages may arrive
-     * in a single read, and the server would then hang waiting for the second.
+     * Builds one reply for each "expect" step of a health check. The server does not wait for a send-only step: its
+     * data may arrive together with the next step's, and a second read would then hang.
      */
     private static Stream<Reply> stepReplies(HealthCheck check) {
         return check.options().steps().stream()

@@ -156,8 +156,8 @@ abstract class NatCases {
     })
     void a_wildcard_listener_serves_all_addresses_except_the_vips_of_other_listeners(
             String address, int port, String server) {
-        // Give each test case its own client ports. Weir refuses a second UDP flow from the same client port to the
-        // same target, even through another listener address.
+        // Give each test case its own client ports, because the UDP flows of earlier cases still exist. Weir refuses a
+        // second flow from the same client port to the same target, even through another listener address.
         site.client().setEphemeralPorts(nextClientPort, PORTS_PER_CASE);
         nextClientPort += PORTS_PER_CASE;
         try {
@@ -172,7 +172,7 @@ abstract class NatCases {
 
     @ParameterizedTest(name = "{0} is routed to {2}")
     @CsvSource({
-        "203.0.113.9, 192.0.2.1, web1", // no route matches, so the default targets serve
+        "203.0.113.9, 192.0.2.1, web1", // no route matches, so the default target is used
         "198.51.100.1, 192.0.2.1, web2",
         "198.51.100.200, 192.0.2.1, web3", // the longer prefix wins
         Site.CLIENT_V6 + ", 2001:db8::1, web1",

@@ -251,7 +251,8 @@ class PairStateTest {
         Program empty = weir.launch("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pinPath()));
         empty.awaitLine(line -> line.contains(" ready: "));
         empty.stop();
-        // If two nodes have the same ID, the younger one is rejected. This needs an age gap of more than 5 s.
+        // If two nodes have the same ID, the younger one is rejected, but only if it started more than 5 s after the
+        // other.
         Await.until(
                 "the peer is more than 5 s old", () -> System.nanoTime() - readyAtNanos > TimeUnit.SECONDS.toNanos(5));
 

@@ -212,11 +212,15 @@ class PathMtuTest {
         setMtu(SMALL_MTU);
     }
 
-    /** Sets the link's MTU, and waits for Weir to refresh its cached value if necessary. */
+    /**
+     * Sets the link's MTU. Weir caches the MTU of its own link to the server, so for that link this method waits for a
+     * refresh.
+     */
     private void setMtu(int bytes) {
         bottleneckLink.mtu(bytes);
         if (bottleneckLink == links.get(1 + Bottleneck.SERVER_CABLE.ordinal())) {
-            // With a stale MTU, Weir could forward an oversized GSO packet instead of sending an ICMP error.
+            // Wait for Weir to refresh its cached MTU. With the old value, Weir could forward an oversized GSO packet
+            // instead of sending an ICMP error.
             weir.awaitFreshNextHops();
         }
     }

@@ -52,10 +52,10 @@ abstract class PerDatagramCases {
             return 5300 + ordinal();
         }
 
-        /** Direct server return needs its own VIP, because the servers have that address too. */
+        /** Returns the VIP for this forwarding mode. Direct server return cannot share a VIP with full NAT. */
         DualStack vip() {
-            // DSR servers have their VIP as a local address. If full NAT used the same VIP, their replies to it would
-            // never leave the server.
+            // In full NAT, the servers send their replies to the VIP. In DSR, they have the VIP as a local address. So
+            // if both modes shared a VIP, full NAT replies would never leave the servers.
             return this == DIRECT_RETURN ? OfficeNetwork.SPARE : OfficeNetwork.VIP;
         }
 
@@ -164,7 +164,7 @@ abstract class PerDatagramCases {
     @Test
     @Order(Integer.MAX_VALUE)
     void the_trace_command_shows_the_target_and_the_reply_of_each_datagram() throws IOException {
-        int datagrams = 32; // enough to reach both targets, whatever the hash
+        int datagrams = 32; // enough for both targets to get some
         String listener = Site.VIP_V4 + ":" + PER_DATAGRAM_PORT;
         try (StrictUdpClient udp = StrictUdpClient.open(office.client, Site.VIP_V4, PER_DATAGRAM_PORT)) {
             String client = OfficeNetwork.CLIENT.v4() + ":" + udp.socket().getLocalPort();

@@ -186,8 +186,8 @@ class PoolTest {
         assertThat(Stream.of(8007, 8020, 8029, 8007).map(PoolTest::respondingServer))
                 .containsOnly("web1");
         assertThat(healthReason("control", 1)).contains("keeps its stored clients");
-        // The persistence entry shows the port of the client's latest connection. Accept any of the three ports,
-        // because the connections may have equal timestamps.
+        // The persistence entry shows the port of the client's latest connection. The three connections may have equal
+        // timestamps, so any of them can count as the latest.
         assertThat(command("persistence"))
                 .anyMatch(line -> line.matches("ftp +192.0.2.10/32 +10.80.1.2:80(07|20|29) .*"));
 
@@ -225,8 +225,8 @@ class PoolTest {
     }
 
     /**
-     * The shared node starts with a huge deny list. This test leaves a short one behind, so running it early speeds up
-     * the other tests.
+     * Runs early to speed up the other tests: it replaces the huge deny list of the node that they share with a short
+     * one.
      */
     @Test
     @Order(2)

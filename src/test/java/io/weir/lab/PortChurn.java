@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 
 /**
  * Opens many short connections, to test reusing NAT ports that are still in TIME-WAIT on the server. On such a port,
- * the server may reject a SYN that looks older than the previous connection. To provoke that, the clients' TCP
- * timestamps differ.
+ * the server may reject a SYN that looks older than the previous connection. To provoke that, the test mixes clients
+ * with and without TCP timestamps.
  */
 final class PortChurn {
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class PortReuseTest {
 
     @Test
-    void no_syn_is_retransmitted_in_three_minutes_at_10000_connections_per_second() throws Exception {
+    void reusing_nat_ports_causes_no_syn_retransmissions_at_10000_connections_per_second() throws Exception {
         try (Site site = Site.twoArm(1, Site.Frames.OFFLOADED)) {
             double rate =
                     PortChurn.run(site, new Weir(site.balancer(), "weir"), 180 * CONNECTIONS_PER_SECOND, "32768 60999");

@@ -61,8 +61,8 @@ abstract class RebalanceCases {
     }
 
     /**
-     * Adds a third server and rebalances. A few clients may return to an old server by chance, so allow a 5% error. The
-     * chance of a larger error is below 1e-10.
+     * Adds a third server and rebalances. A few clients may reconnect to an old server by chance, so each server may
+     * deviate from its fair share by 5%. The chance of a larger deviation is below 1e-10.
      */
     @ParameterizedTest
     @CsvSource({

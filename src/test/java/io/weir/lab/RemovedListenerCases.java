@@ -52,7 +52,10 @@ abstract class RemovedListenerCases {
         assertThat(weir.attachMode("front")).isEmpty();
     }
 
-    /** The interface starts with two listeners. A restart moves one away, and a reload removes the other. */
+    /**
+     * The interface starts with two listeners. The test moves the first to another interface during a restart, and
+     * removes the second with a reload.
+     */
     @Test
     void a_connection_survives_when_its_interface_loses_all_listeners() throws Exception {
         String web = node.config(control.targets(100));

@@ -121,7 +121,10 @@ class ResetBothEndsTest {
         Await.until("the server has closed its ends", () -> server.establishedCount() == 0);
     }
 
-    /** Weir must reset both client and server, even if only {@code respondingEnd} answers its keepalive probe. */
+    /**
+     * Weir sends keepalive probes to client and server, to learn the sequence numbers for its RSTs. It must reset both
+     * ends, even if only {@code respondingEnd} answers.
+     */
     @ParameterizedTest
     @CsvSource({"generic, client", "tc, server"})
     @Order(2)

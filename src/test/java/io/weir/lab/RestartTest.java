@@ -111,7 +111,7 @@ class RestartTest {
 
     @Test
     @Order(5)
-    void unavailable_targets_stay_unused_when_a_node_starts_with_a_fresh_data_path() {
+    void unhealthy_and_drained_targets_stay_unused_after_a_restart_with_new_bpf_maps() {
         startNode("generic");
 
         assertThat(control.request(50)).containsOnlyKeys("web1");

@@ -47,7 +47,10 @@ class SetupLabTest {
         lab.close();
     }
 
-    /** The peer has the source address on its second interface. The setup command is not told about that interface. */
+    /**
+     * The peer has the source address on its second interface. Setup must find the conflict without being told about
+     * that interface.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.252", "2001:db8::252"})
     void haproxy_setup_fails_if_the_nat_source_address_is_already_assigned_to_the_peer(String source) {
@@ -58,7 +61,7 @@ class SetupLabTest {
 
     /** The test simulates Weir on the peer by listening on the cluster port, 7946. */
     @Test
-    void setup_only_warns_if_a_weir_peer_already_has_the_source_address() throws IOException {
+    void setup_succeeds_with_a_warning_if_a_weir_peer_already_has_the_source_address() throws IOException {
         try (ServerSocket _ = peer.in(() -> new ServerSocket(7946))) {
             Program.Exit exit = setup(fromOption, "10.0.0.252");
             assertThat(exit.status()).isZero();

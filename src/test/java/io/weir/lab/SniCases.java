@@ -176,7 +176,7 @@ abstract class SniCases {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void a_reconnecting_client_is_listed_with_its_new_route(String vip) throws Exception {
+    void the_connection_list_shows_the_new_sni_route_when_a_client_reconnects_from_the_same_port(String vip) throws Exception {
         assertThat(routeOf(vip, clientHello("Exact.A.test.", 0))).contains("exact.a.test");
         assertThat(routeOf(vip, clientHello("a.test", 0))).isEmpty();
         assertThat(routeOf(vip, clientHello("other.a.test", 16_300))).contains("*.a.test");
@@ -208,8 +208,8 @@ abstract class SniCases {
         List<Host> hosts = List.of(sni.client, sni.server);
         Path defaults =
                 sni.site.lab().write("sysctl.conf", sni.client.run("sysctl net.ipv4.tcp_dsack net.ipv4.tcp_rmem"));
-        // This test expects no invalid SACK blocks. Disable D-SACK and enlarge the receive buffer, or the client would
-        // produce some itself.
+        // This test checks that Weir causes no invalid SACK blocks. Rule out two other causes: D-SACK, and a small
+        // receive buffer that makes the client drop SACKed data.
         sni.client.run("sysctl -qw net.ipv4.tcp_dsack=0 net.ipv4.tcp_rmem='4096 33554432 33554432'");
         long outOfOrder = sni.client.counter("TcpExtTCPOFOQueue");
         long discardedBefore = sni.server.counter("TcpExtTCPSACKDiscard");

@@ -171,7 +171,7 @@ abstract class SniFaultCases {
                 assertThat(sni.respondingServer(Site.VIP_V4, HELLO)).isEqualTo("exact");
             }
             long answered = sni.weir.packetCount("syn_answered") - answeredBefore - handshakes;
-            // Make sure that the flood was larger than the ClientHello table.
+            // The test is meaningful only if the flood had more SYNs than the ClientHello table has entries.
             assertThat(answered).as("SYNs of the flood that have arrived").isGreaterThan(10_000);
             Measurements.report(
                     "a flood of %d SYNs, %d answered; all %d concurrent handshakes succeeded",

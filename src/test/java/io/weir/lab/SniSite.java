@@ -48,7 +48,9 @@ final class SniSite implements AutoCloseable {
         return node;
     }
 
-    /** Starts or reconfigures the node in this mode. Offloads on the test links are enabled only in TC mode. */
+    /**
+     * Starts or reconfigures the node with the given XDP mode. Offloads on the test links are enabled only in TC mode.
+     */
     void switchMode(XdpMode newMode) {
         mode = newMode;
         site.links().forEach(Link::withoutOffloads);

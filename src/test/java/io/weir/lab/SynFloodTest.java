@@ -55,8 +55,8 @@ class SynFloodTest {
             for (EchoClient connection : idle) {
                 repliesBefore.add(connection.requestDetails());
             }
-            // Change the weights to make evictions visible. Otherwise an evicted flow would simply hash to the same
-            // target again.
+            // Change the weights, so that we notice if the flood evicts a flow. With the old weights, an evicted flow
+            // would simply hash to the same target again.
             assertThat(weir.reload(weir.configText(dsrAndNatConfig(site, 1, 99)))
                             .status())
                     .isZero();

@@ -83,8 +83,8 @@ final class Weir {
     /** Makes Weir flush its cached routes and MTUs, and waits until it has done so. */
     void awaitFreshNextHops() {
         long before = setting("generation");
-        // Force a flush by adding and deleting a dummy route. The flush for the test's last change may already be over,
-        // leaving nothing to wait for.
+        // Weir may have flushed its route cache already, and we would then wait in vain. So force another flush by
+        // adding and deleting a dummy route.
         host.ip("route add blackhole 203.0.113.254", "route del blackhole 203.0.113.254");
         Await.until("the cached next hops are discarded", () -> setting("generation") != before);
     }

@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Some records keep extra fields in an {@link AnnotatedList}, for API compatibility. Tests that copies preserve those
- * fields.
+ * Adding a component to a public record would break the API, so some records hide newer fields in an {@link
+ * AnnotatedList}. Tests that copies of such records preserve those fields.
  */
 class HiddenFieldsTest {
 

@@ -35,8 +35,8 @@ class AdoptionTest extends PacketNamespaceTest {
     @EnumSource(Family.class)
     void a_migrated_udp_flow_can_move_away_from_an_unavailable_target(Family family) {
         run(family, script -> {
-            // A UDP flow records when its target was last checked. After a migration, that time can appear to be in the
-            // future. The target must still be rechecked.
+            // A UDP flow records when Weir last checked that its target is available. After the flow is copied to a new
+            // table, that time can appear to be in the future. The target must still be rechecked.
             long futureTimestamp = script.path().tables().now() + 100L * Setup.HZ;
             assertThat(adopt(
                             script,
@@ -90,7 +90,7 @@ class AdoptionTest extends PacketNamespaceTest {
     }
 
     @Test
-    void migration_keeps_the_newer_of_two_conflicting_connections() {
+    void an_upgrade_keeps_the_newer_of_two_connections_from_the_same_client_port() {
         run(Family.V4, script -> {
             assertThat(adopt(script, TCP, State.ESTABLISHED, spliced(1, Setup.HZ / 4)))
                     .isEqualTo(FlowCommandAbi.ORDER_DONE);

@@ -80,7 +80,7 @@ class CallDepthTest {
 
     /** Checks the stack estimator against a small program with known frame sizes. FILL(n) uses n bytes of stack. */
     @Test
-    void the_stack_estimate_follows_every_kind_of_call() {
+    void the_estimate_of_bpf_stack_usage_includes_static_functions_global_functions_and_callbacks() {
         byte[] object = Clang.compileBpf("""
                 #include <linux/bpf.h>
                 #include <bpf/bpf_helpers.h>

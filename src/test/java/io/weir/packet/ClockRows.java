@@ -12,7 +12,7 @@ import java.util.List;
 /**
  * Test cases for clock skew. The clocks of two CPUs can differ by one tick, so a timestamp that another CPU has just
  * written can be in the future. An unsigned 32-bit subtraction would then give an age of 49 days, and the table entry
- * would wrongly expire.
+ * would wrongly expire. The tests exaggerate the skew to two seconds.
  */
 final class ClockRows {
 

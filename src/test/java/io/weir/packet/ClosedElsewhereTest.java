@@ -145,7 +145,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
     }
 
     @Test
-    void a_local_flow_is_probed_only_on_request() {
+    void a_flow_opened_on_this_node_gets_keepalive_probes_only_if_user_space_requests_them() {
         runReplicating(Family.V4, script -> {
             script.handshake();
             assertThat(probesAfterIdle(script)).isZero();
@@ -206,12 +206,12 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
     }
 
     @Test
-    void a_peer_can_report_a_dsr_fin_after_failover() {
+    void a_dsr_flow_that_was_taken_over_records_the_fins_that_a_peer_reports() {
         runReplicating(Family.V4, script -> {
             takeOverDsrFlow(script);
 
-            // A connection that is 60 s older than the local flow is a different one, so its FINs must be ignored. The
-            // 3 s in the second report could be replication delay.
+            // The peer first reports a flow that is 60 s older than ours. That is another connection, so its FINs are
+            // ignored. The second report is only 3 s off, which could be replication delay, so its FINs count.
             receivePeerReport(script, dsrFlow(script, PeerFlows.AGE.plusSeconds(60)), CLIENT_FIN | TARGET_FIN);
             assertFlow(script, State.ESTABLISHED, 0);
 

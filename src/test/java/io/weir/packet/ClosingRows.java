@@ -315,7 +315,7 @@ final class ClosingRows {
                 }));
     }
 
-    /** Builds the target's ACK of the client's FIN. That FIN carries three bytes of data. */
+    /** Builds the target's ACK of the client's FIN. The + 5 covers the SYN, three bytes of data and the FIN. */
     private static Packet ackOfClientFin(PacketScript script, int flags) {
         return script.tcp(TARGET, CLIENT, flags, PacketScript.TARGET_ISN + 1, PacketScript.CLIENT_ISN + 5);
     }

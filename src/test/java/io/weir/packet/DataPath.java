@@ -142,7 +142,7 @@ public final class DataPath implements AutoCloseable {
     /** Runs the flow expiry timer as often as possible until the work completes. Throws if the work fails. */
     void expireDuring(CompletableFuture<?> work) throws Exception {
         while (!work.isDone()) {
-            objects.startExpiry(); // restarting the timer makes it fire early and scan more of the flow table
+            objects.startExpiry(); // each restart makes the timer fire early
             try {
                 work.get(2, TimeUnit.MILLISECONDS);
             } catch (TimeoutException stillRunning) {

@@ -43,8 +43,8 @@ public final class DataPathTables implements AutoCloseable {
             """);
 
     /**
-     * Always read at least this many buckets, even if fewer are configured. A full bucket overflows into its
-     * neighbours.
+     * Always read at least this many buckets, even if fewer are configured, because flows can overflow from a full
+     * bucket into buckets beyond the configured ones.
      */
     private static final int MIN_BUCKETS = 16;
 
@@ -112,7 +112,7 @@ public final class DataPathTables implements AutoCloseable {
         return count[0];
     }
 
-    /** Returns the proxy ID of each flow record in the given state. A flow's packets are counted under this ID. */
+    /** Returns the proxy ID of each flow record in the given state. */
     List<Integer> proxies(Tables.State state) {
         List<Integer> proxies = new ArrayList<>();
         forEachRecord(record -> {

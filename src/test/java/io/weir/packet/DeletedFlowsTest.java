@@ -56,7 +56,7 @@ class DeletedFlowsTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_deleted_flow_does_not_block_connections_that_bypass_the_vip(Family family) {
+    void a_client_can_connect_directly_to_the_target_after_its_flow_is_deleted(Family family) {
         run(family, script -> {
             script.handshake();
             delete(script);
@@ -119,7 +119,7 @@ class DeletedFlowsTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_deleted_flow_stops_intercepting_replies_after_a_timeout(Family family) {
+    void replies_to_a_deleted_flow_are_answered_with_an_rst_only_for_a_limited_time(Family family) {
         run(family, script -> {
             script.handshake();
             delete(script);

@@ -52,7 +52,7 @@ class DirectReturnModelTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void the_outer_tunnel_header_differs_between_flows_and_is_constant_within_a_flow(Family family) {
+    void tunnel_header_fields_used_for_ecmp_vary_between_flows_but_not_within_a_flow(Family family) {
         withSimulation(
                 family,
                 simulation -> DsrVariant.ALL.stream()

@@ -175,7 +175,8 @@ class ExpiryTest extends PacketNamespaceTest {
             script.path().objects().startExpiry();
             await(script, () -> script.path().activeFlows(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = script.syn(OTHER_CLIENT, VIP);
-            // ending(TARGET) expects one active flow fewer. The timeout above caused that decrease, not this SYN.
+            // Each step checks how the counters changed since the previous packet. So ending(TARGET) accounts for the
+            // flow that timed out above.
             script.fromClient(syn).ending(TARGET).counting(Count.SYNS).sent(script.forwarded(syn));
             Packet synAck = script.synAck(TARGET, OTHER_CLIENT);
             script.fromTarget(synAck).sent(script.returned(synAck, VIP, OTHER_CLIENT));
@@ -193,8 +194,8 @@ class ExpiryTest extends PacketNamespaceTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void an_rst_from_the_target_shortens_the_timeout(Family family) {
-        // The target resets two flows. One of the clients then reconnects from the same port. Each reset flow must be
-        // counted as ended only once.
+        // The target resets two flows. One flow then ends by timeout, and the other ends because its client reconnects
+        // from the same port. Each flow must be counted as ended only once.
         run(family, script -> {
             script.handshake(OTHER_CLIENT, VIP, TARGET);
             Packet reset = script.tcp(TARGET, OTHER_CLIENT, RST);
@@ -236,8 +237,8 @@ class ExpiryTest extends PacketNamespaceTest {
                 pauseExpiry(script, 0);
                 awaitFullScan(script);
             }
-            // If the flow's age had wrapped around, this RST would seem to come right after the handshake, and would be
-            // counted as a target failure.
+            // An RST right after the handshake counts as a target failure. This RST must not count, but it would if the
+            // flow's age had wrapped around.
             script.sendReply(script.tcp(TARGET, CLIENT, RST));
         });
     }
@@ -349,7 +350,7 @@ class ExpiryTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_syn_ack_on_the_wrong_interface_does_not_count_as_a_handshake_timeout(Family family) {
+    void no_handshake_timeout_is_counted_if_the_syn_ack_arrived_on_the_wrong_interface(Family family) {
         run(family, script -> {
             HandshakeRows.startUnverifiedHandshake(script);
             script.advanceTime(Setup.SYN_SECONDS + 1);

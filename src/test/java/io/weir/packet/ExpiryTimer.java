@@ -31,7 +31,7 @@ final class ExpiryTimer {
                 .doesNotThrowAnyException();
     }
 
-    /** Waits until expiry has scanned all flows once more. */
+    /** Waits until the expiry timer has finished its current scan of the flows, and then one complete scan. */
     static void awaitFullScan(PacketScript script) {
         long rounds = readField(script, "rounds");
         await(script, () -> readField(script, "rounds") > rounds + 1);

@@ -278,8 +278,8 @@ final class ForwardRows {
                     script.handshake();
                     Packet data = change.apply(script.tcp(CLIENT, VIP, ACK));
                     script.fromClient(data).rewritten(reason, data.withDestination(TARGET));
-                    // The kernel drops incoming packets with a local source address, such as the VIP. So the reply must
-                    // stay untranslated until the egress hook.
+                    // Translation would set the reply's source to the VIP, and the kernel drops incoming packets with a
+                    // local source. So the reply must stay untranslated until the egress hook.
                     script.fromTarget(change.apply(script.tcp(TARGET, CLIENT, ACK)))
                             .passed(Reason.REPLY_BY_STACK);
                     assertThat(script.flow(CLIENT, VIP, Transport.TCP)).isPresent();

@@ -282,8 +282,8 @@ final class FragmentationRows {
         first.replied(Reason.FRAGMENTED, unfragmented);
         byte[] controlBlock = path.runner().controlBlock();
         path.disableChecksumOffload(true);
-        // The program normally reinjects the packet to produce the next fragment. That does not work under
-        // BPF_PROG_TEST_RUN, so rerun the program and carry skb->cb over.
+        // The program produces one fragment per run, and reinjects the packet for the next run. BPF_PROG_TEST_RUN
+        // cannot reinject, so run the program in a loop and pass on its state in skb->cb.
         for (int i = 0; i < fragmentCount; i++) {
             path.runner().controlBlock(controlBlock);
             check.accept(script.injectAt(Hook.INGRESS, side, unfragmented), i);

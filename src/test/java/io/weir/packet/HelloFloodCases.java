@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 abstract class HelloFloodCases extends HelloFixture {
 
     @Test
-    void a_syn_flood_with_forged_cookies_does_not_harm_real_connections() {
+    void a_flood_of_syns_and_forged_acks_does_not_harm_real_connections() {
         // Real connections must survive the flood. The flood must also leave no half-open flows and no ClientHello
         // buffers behind.
         runCases(1, random -> {
@@ -87,7 +87,8 @@ abstract class HelloFloodCases extends HelloFixture {
             SniConnection connecting = partial.next();
             SniConnection retransmitting = connecting.next();
             int end = partial.stream.length;
-            // Test one eviction at a time, because the data path may remember only the latest.
+            // Evict and check one connection at a time. The data path resets evicted connections, but may remember only
+            // the latest one.
             openAndEvict(partial, 50, () -> {});
             script.fromClient(partial.dataSegment(50, end)).replied(Reason.CONNECTION_UNKNOWN, partial.reset());
 

@@ -65,8 +65,8 @@ final class HelloModel {
     }
 
     /**
-     * Whether Weir may connect to a target now. Weir need not wait for the rest of a ClientHello that matches no SNI
-     * route.
+     * Whether Weir may connect to a target now. If the stream will match no SNI route anyway, the model lets Weir
+     * connect at any time after the first byte.
      */
     boolean mayConnect() {
         return mustConnect() || (contiguousBytes() > 0 && SniFixture.targetOf(stream) == OTHER_TARGET);

@@ -267,8 +267,8 @@ final class IcmpRows {
     }
 
     /**
-     * Sends an ICMP error that quotes {@code translated}. The target must receive an error that quotes {@code
-     * original}.
+     * Sends an ICMP error that quotes a target's reply after NAT ({@code translated}). The target must receive an error
+     * that quotes the reply as it was before NAT ({@code original}).
      */
     static void assertErrorReachesTarget(
             PacketScript script, Role sender, Packet translated, Packet original, int quotedBytes) {

@@ -43,7 +43,7 @@ class IdleResetTest extends PacketNamespaceTest {
 
     private static final int TIMEOUT_SECONDS = 50;
 
-    /** Just past the timeout plus the data path's 1 s margin. */
+    /** The data path resets an idle connection 1 s after its timeout. This time is slightly later. */
     private static final double RESET_AFTER_SECONDS = TIMEOUT_SECONDS + 1.1;
 
     private static final int TIMED_OUT_FLAGS = FlowAbi.FLOW_DELETED | FlowAbi.FLOW_TIMED_OUT;
@@ -147,7 +147,7 @@ class IdleResetTest extends PacketNamespaceTest {
     }
 
     @Test
-    void resetting_an_idle_connection_lets_a_full_target_accept_a_new_one() {
+    void resetting_an_idle_connection_lets_a_target_at_its_connection_limit_accept_a_new_one() {
         run(Family.V4, script -> {
             script.setPooling(resetOnIdle(TIMEOUT_SECONDS).withLimits(Map.of(TARGET, 1)));
             script.configure(setup -> Pooling.withRotation(setup, TARGET));

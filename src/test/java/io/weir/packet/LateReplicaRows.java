@@ -128,16 +128,16 @@ final class LateReplicaRows {
     }
 
     /**
-     * Enables replication, and sets the age of every entry in the map "failure_marks".
+     * Enables replication, and fills the map "failure_marks" with entries of the given age.
      *
-     * @param ageSeconds 0 to simulate a full map, or 2 to make all entries expire
+     * @param ageSeconds 0 to simulate a full map, or 2 to simulate an empty one, because entries expire after 1 s
      */
     private static void enableReplication(PacketScript script, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(script.path().objects().map(MapShape.SETTINGS))) {
             settings.writeReplicates(true);
         }
         BpfMap marks = script.path().objects().map(MapShape.FAILURE_MARKS);
-        // The entries expire after 1 s, so older entries count as free.
+        // The data path treats an entry of this map as free once the entry is more than 1 s old.
         int seenJiffies = (int) script.path().tables().now() - ageSeconds * Setup.HZ;
         for (int index = 0; index < marks.info().maxEntries(); index++) {
             marks.put(index, MemorySegment.ofArray(new int[] {0, seenJiffies}));

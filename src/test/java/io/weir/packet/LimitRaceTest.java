@@ -53,8 +53,8 @@ class LimitRaceTest extends PacketNamespaceTest {
             byte[] frame = Packet.between(Family.V4, Role.CLIENT, Role.VIP, syn).frame();
             long deadline = System.nanoTime() + TIMEOUT.toNanos();
             TestRun singleRun = TestRun.skb(frame, ifindex, ifindex);
-            // The race needs a clock tick while both CPUs are in the BPF program. To make that likely, let each system
-            // call run the program many times.
+            // The two CPUs can race on the rate limit only if the clock ticks while both are in the BPF program. To
+            // make that likely, let each system call run the program many times.
             TestRun repeatedRun =
                     new TestRun(frame, singleRun.context(), singleRun.outputBytes(), REPEATS, singleRun.flags());
             while (Arrays.equals(repeatedRun.run(program).packet(), frame)) {

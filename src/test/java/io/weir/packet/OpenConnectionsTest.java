@@ -109,7 +109,7 @@ class OpenConnectionsTest extends PacketNamespaceTest {
     }
 
     /**
-     * Uses three proxies, because a target's counter struct has room for only two. The third proxy is counted in an
+     * Uses three proxies, because a target's counter struct has room for only two proxies. The third is counted in an
      * overflow hash map.
      */
     @ParameterizedTest
@@ -145,7 +145,7 @@ class OpenConnectionsTest extends PacketNamespaceTest {
     }
 
     /**
-     * Uses three proxies, because a target's counter struct has room for only two. The third proxy is counted in an
+     * Uses three proxies, because a target's counter struct has room for only two proxies. The third is counted in an
      * overflow hash map.
      */
     @ParameterizedTest

@@ -178,7 +178,8 @@ public final class PacketScript {
     public Step injectAt(Hook entryHook, Side side, byte[] frame, int gsoSize) {
         finish();
         DataPath.Outcome outcome = path.run(entryHook, side, frame, gsoSize);
-        // SYN cookies make checksums random, so one may be zero. Accept both forms of zero: 0xffff and 0x0000.
+        // SNI routing uses random SYN cookies, so a TCP checksum may be zero by chance. Accept both one's complement
+        // forms of zero: 0xffff and 0x0000.
         if (usesSni) {
             byte[] normalized = Transport.Tcp.normalizeZeroChecksum(outcome.frame());
             outcome = new DataPath.Outcome(outcome.verdict(), normalized, outcome.changed());

@@ -183,8 +183,8 @@ final class PerDatagramFeatureRows {
                             false,
                             true)));
                     script.setModes(Mode.FULL_NAT.modes.withPorts(1000));
-                    // Pick a target outside the VIP's subnet, so that the NAT source is the host's own address rather
-                    // than the VIP.
+                    // For a target in the VIP's subnet, the NAT source would be the VIP. Pick a target in another
+                    // subnet, so that the source is the host's own address.
                     socket.setPool(ROUND_ROBIN, LOW_MTU_TARGET);
                     Packet datagram = socket.datagram().withDestination(host, VIP.port());
                     byte[] first = script.path()
@@ -192,7 +192,8 @@ final class PerDatagramFeatureRows {
                             .frame();
                     for (int i = 0; i < 4; i++) {
                         script.fromClient(datagram).sentTo(LOW_MTU_TARGET, datagram, first);
-                        // The slow path refreshes a flow record after 0.25 s, so every other datagram takes that path.
+                        // After 0.25 s, a flow record needs a refresh by the slow path. So steps of 0.2 s make the
+                        // datagrams alternate between the fast and the slow path.
                         script.advanceTime(0.2);
                     }
                 }),

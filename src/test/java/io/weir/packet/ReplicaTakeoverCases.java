@@ -26,7 +26,7 @@ abstract class ReplicaTakeoverCases extends ReplicasFixture {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void the_node_with_the_latest_traffic_keeps_the_flow(Family family) {
+    void if_two_nodes_have_the_same_flow_the_one_that_saw_the_latest_packet_keeps_it(Family family) {
         runWithReplicas(family, Row.DEFAULT_CAPACITY, (script, replicas) -> {
             script.handshake();
             FlowRecord flow = flow(script, CLIENT, VIP, TARGET);
@@ -82,7 +82,7 @@ abstract class ReplicaTakeoverCases extends ReplicasFixture {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_local_flow_is_kept_if_there_is_no_room_to_store_the_peers_copy(Family family) {
+    void a_flow_is_not_handed_over_to_a_peer_if_there_is_no_room_to_keep_a_replica_of_it(Family family) {
         runWithReplicas(family, Row.DEFAULT_CAPACITY, (script, replicas) -> {
             script.configure(setup -> setup.withBuckets(1));
             script.handshake();

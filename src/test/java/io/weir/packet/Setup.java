@@ -41,8 +41,8 @@ public record Setup(
         List<SniRoute> sniRoutes) {
 
     /**
-     * A fake tick rate, far above the kernel's. It stretches all timeouts, so that flows never time out on their own
-     * during a test.
+     * A fake tick rate, far above the kernel's. Timeouts are converted to ticks at this rate, so they last much longer
+     * in real time. Flows therefore never time out on their own during a test.
      */
     public static final int HZ = 1_000_000;
 

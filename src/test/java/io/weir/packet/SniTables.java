@@ -191,8 +191,8 @@ final class SniTables {
     }
 
     /**
-     * Runs the SNI timer's BPF program once, which covers both address families. The program needs a TCP segment as
-     * input, but any segment will do.
+     * Runs the SNI timer's BPF program once. One run handles both IPv4 and IPv6 connections. The program needs a TCP
+     * segment as input, but any segment will do.
      */
     void tick() {
         byte[] frame = Packet.between(Family.V4, OTHER_CLIENT, VIP, new Tcp(1, 1, ACK, 0, 0, new byte[0], new byte[0]))

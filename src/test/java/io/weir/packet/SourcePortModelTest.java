@@ -101,7 +101,8 @@ class SourcePortModelTest extends PacketNamespaceTest {
 
         void step(int number) {
             context = "replay with --seed " + seed + ", step " + number;
-            // Shift the client ports every 100 steps, so that old flows do not fill up a hash bucket.
+            // Flows from the same client address and port share a hash bucket. Shift the client ports every 100 steps,
+            // so that old flows do not fill up that bucket.
             Client client =
                     new Client(CLIENTS.get(random.nextInt(CLIENTS.size())), 1 + number / 100 + random.nextInt(3));
             Connection portOwner = portOwners.get(Modes.FIRST_PORT + random.nextInt(2 * PORTS));
@@ -254,10 +255,10 @@ class SourcePortModelTest extends PacketNamespaceTest {
         }
 
         /**
-         * Lets 0.3 s pass, which turns JUST_CLOSED into CLOSED.
+         * Lets 0.3 s pass, which moves connections from the stage JUST_CLOSED to CLOSED.
          *
-         * <p>Does nothing while a CLOSED connection exists. Repeated calls would age that connection too far: this test
-         * models only the first second after an RST.
+         * <p>This test models only the first second after a connection closes. To stay within that second, the method
+         * does nothing if a connection is already CLOSED.
          */
         void advanceClock() {
             if (portOwners.values().stream().noneMatch(owner -> owner.stage == Stage.CLOSED)) {

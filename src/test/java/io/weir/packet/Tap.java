@@ -19,8 +19,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Captures the frames that a BPF program injects at an interface. The kernel delivers such frames even under
- * BPF_PROG_TEST_RUN.
+ * Captures the frames that a BPF program sends to an interface with bpf_clone_redirect(). The kernel delivers such
+ * frames even under BPF_PROG_TEST_RUN.
  */
 final class Tap implements AutoCloseable {
 

@@ -108,8 +108,8 @@ final class UdpRows {
                         .atAllHooks()
                         .counting(Reason.TABLE_FULL),
                 Row.of("UDP flows get half of the table, and the rest is for TCP", script -> {
-                            // A watermark of 3 corresponds to a table of 4 flows. UDP may use half, so the third UDP
-                            // flow does not fit.
+                            // The high watermark is 3/4 of the table size, so this table holds 4 flows. UDP may use
+                            // half, so the third UDP flow does not fit.
                             script.configure(setup -> setup.withHighWatermark(3));
                             confirm(script, 5000);
                             confirm(script, 5001);
@@ -194,8 +194,8 @@ final class UdpRows {
         byte[] bytes = translated
                 .with(((Transport.Udp) translated.transport()).withData(new byte[udp.data().length]))
                 .transportBytes();
-        // To make the UDP checksum zero, copy its current value (at offset 6) into the all-zero payload. Data that
-        // contains its own checksum has a checksum of zero.
+        // To make the UDP checksum zero, copy its current value (at offset 6) into the all-zero payload. The one's
+        // complement sum then becomes 0xffff, so the new checksum is zero.
         byte[] data = new byte[udp.data().length];
         System.arraycopy(bytes, 6, data, 0, 2);
         Packet chosen = packet.with(udp.withData(data));

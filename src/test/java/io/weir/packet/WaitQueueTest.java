@@ -171,8 +171,8 @@ class WaitQueueTest extends PacketNamespaceTest {
     }
 
     /**
-     * A packet waits by circling through a veth pair, and a BPF program examines it in each round. This method
-     * simulates one round, and asserts that the program redirects the packet.
+     * A queued packet waits by circling through a veth pair, and a BPF program examines it in each round. This method
+     * runs that program once, and asserts that it returns TC_ACT_REDIRECT.
      */
     private static TestRun.Result recirculate(PacketScript script, TestRun.Result before) {
         TestRun.Result after = poll(script, before);

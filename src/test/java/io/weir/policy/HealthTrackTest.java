@@ -21,7 +21,7 @@ class HealthTrackTest {
      * Each row has a target's state, one check result, and the expected new state. A state takes three columns: health
      * status, consecutive successes and consecutive failures.
      *
-     * <p>One check is enough to leave the status UNKNOWN. Any other status change takes 2 consecutive successes or 3
+     * <p>The status UNKNOWN changes after a single check. Any other status change takes 2 consecutive successes or 3
      * consecutive failures.
      */
     @ParameterizedTest(name = "{0} after {1} successes or {2} failures in a row, and one {3}")

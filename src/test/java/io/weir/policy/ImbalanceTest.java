@@ -36,15 +36,15 @@ class ImbalanceTest {
 
     @Test
     void a_rebalance_gives_weight_only_to_targets_that_have_too_few_connections() {
-        // Only the last two targets are below the average of 100 connections. Their new weight is their shortfall.
-        // Passing true selects least-connections mode, in which they keep their weight of 7.
+        // The last two targets are 50 and 100 connections below the average, so their weights become 50 and 100. In
+        // least-connections mode, steeringWeights(true), they keep their configured weight of 7 instead.
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
         assertThat(imbalance.steeringWeights(false)).containsExactly(0, 0, 50, 100);
         assertThat(imbalance.steeringWeights(true)).containsExactly(0, 0, 7, 7);
     }
 
     @Test
-    void a_limit_on_connection_resets_is_divided_proportionally_among_the_targets() {
+    void a_rebalance_divides_its_allowed_resets_in_proportion_to_the_excess_connections_of_each_target() {
         assertThat(Imbalance.capTotal(new int[] {30, 0, 10}, 8)).containsExactly(6, 0, 2);
         assertThat(Imbalance.capTotal(new int[] {30, 0, 10}, 0)).containsExactly(0, 0, 0);
         assertThat(Imbalance.capTotal(new int[] {3, 0, 1}, 8)).containsExactly(3, 0, 1);
@@ -52,8 +52,8 @@ class ImbalanceTest {
 
     @Test
     void every_target_keeps_at_least_one_lookup_table_slot_during_a_rebalance() {
-        // A rebalance can set a healthy target's weight to 0 temporarily. The target still needs one slot, or the data
-        // path would treat it as out of service.
+        // A rebalance can set a healthy target's weight to 0 temporarily. The target still needs one slot in the lookup
+        // table, or the data path would treat the target as out of service.
         assertThat(Imbalance.slots(new int[] {0, 0, 333}, 4099)).containsExactly(1, 1, 4097);
     }
 

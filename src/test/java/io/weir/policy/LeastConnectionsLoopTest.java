@@ -63,7 +63,7 @@ class LeastConnectionsLoopTest {
     /** Returns the amplitude of each half-cycle of an oscillation. Values within 0.1 of zero count as noise. */
     private static List<Double> swingPeaks(List<Double> deviations) {
         List<Double> peaks = new ArrayList<>();
-        // At first one target has all the connections. Approximate that as a ratio of 1000 to 1.
+        // At first one target has all the connections, so the load ratio is infinite. Use 1000 to 1 instead.
         double peak = Math.log(1000);
         boolean above = true;
         for (double deviation : deviations) {
@@ -80,8 +80,8 @@ class LeastConnectionsLoopTest {
 
     @Test
     void a_target_with_longer_lived_connections_ends_up_with_more_open_connections() {
-        // The first target's connections live 8 times as long. The algorithm compensates only partly, so that target
-        // ends up with twice as many open connections.
+        // The first target's connections live 8 times as long, so equal weights would give it 8 times as many open
+        // connections. The least-connections algorithm reduces that ratio to 2.
         Simulation simulation = new Simulation(new double[] {1, 1}, true);
         for (int update = 0; update < 400; update++) {
             simulation.update(new SteadyTraffic(8, 1));

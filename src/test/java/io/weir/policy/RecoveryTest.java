@@ -9,7 +9,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class RecoveryTest {
 
-    /** In every case, the target became healthy again at time 5,000 ms. */
+    /**
+     * The target becomes healthy again at 5,000 ms. The columns are a description, the step length, the current time,
+     * the expected weight in percent, and the time of the next step.
+     */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
             just recovered                   | 10000 | 5000      | 25  | 15000

@@ -112,8 +112,8 @@ class SharedFactTest {
     }
 
     /**
-     * Each row merges two states and expects the third. "2 OPEN 3" means opened in epoch 2, at time 3. The epoch goes
-     * up whenever the circuit closes.
+     * Each row merges two circuit breaker states and expects the third. "2 OPEN 3" means opened in epoch 2, at time 3.
+     * The epoch goes up whenever the circuit closes.
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -177,7 +177,7 @@ class SharedFactTest {
     }
 
     @Test
-    void different_kinds_of_target_state_are_not_merged() {
+    void merging_a_circuit_breaker_state_with_a_health_state_is_an_error() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> SharedFact.merge(circuit("1 OPEN 1"), new Health(true, "", timestamp(1, NODE_1))))
                 .withMessage("CIRCUIT is not merged with HEALTH");

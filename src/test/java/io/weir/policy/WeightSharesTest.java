@@ -18,7 +18,7 @@ class WeightSharesTest {
 
     @Test
     void the_effective_weights_add_up_to_the_total_configured_weight() {
-        // Expect a total weight of 0 for a group without usable targets.
+        // The exception is a group without usable targets, whose effective weights add up to 0.
         forRandomGroups((candidates, effective) -> {
             int totalWeight = candidates.stream().mapToInt(Candidate::weight).sum();
             boolean anyUsable = !candidates.stream().allMatch(Candidate::isHardExcluded);

@@ -37,7 +37,7 @@ class DatabaseChecksTest {
         checks.close();
     }
 
-    /** If these probes completed the handshake, a MySQL server would count each probe as a failed login. */
+    /** A MySQL server would count each completed TCP handshake without a login as a failed login. */
     @Test
     void tcp_checks_and_reachability_tests_never_complete_the_tcp_handshake() throws IOException {
         try (ServerSocket server = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"))) {
@@ -53,7 +53,7 @@ class DatabaseChecksTest {
     }
 
     @Test
-    void a_tcp_check_of_a_MySQL_server_sends_the_PROXY_header_before_it_logs_in() throws Exception {
+    void a_health_check_sends_the_PROXY_header_before_it_logs_in_to_a_MySQL_server() throws Exception {
         Proxy proxy = ConfigFile.parse("""
                 {:proxies [{:name "db" :listen {:port 3306} :default-target "10.0.0.1:3306" :proxy-protocol :v2}]}
                 """, "weir.edn").proxies().getFirst();

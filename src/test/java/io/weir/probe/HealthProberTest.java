@@ -131,7 +131,7 @@ class HealthProberTest {
 
     @ParameterizedTest(name = "interval {0} ms, timeout {1} ms, threshold {2}")
     @CsvSource({"1000,1000,1", "1000,100,3", "2000,2000,3", "10000,3000,3", "1500,700,10"})
-    void a_dead_target_is_reported_as_unhealthy_in_time(int intervalMs, int timeoutMs, int threshold) {
+    void a_dead_target_is_reported_as_unhealthy_within_the_maximum_detection_time(int intervalMs, int timeoutMs, int threshold) {
         // The prober must detect the dead target within (interval * threshold + timeout) milliseconds.
         Random random = new Random(intervalMs + threshold);
         for (int round = 0; round < 40; round++) {
@@ -190,7 +190,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_health_check_that_times_out_while_the_link_recovers_is_retried() {
+    void a_health_check_is_retried_if_it_times_out_while_the_network_is_coming_back_up() {
         simulation.setResult(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
         simulation.setResult(OTHER, failed(CheckError.CONNECTION_REFUSED));
         simulation.prober.setTargets(twoProbes(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);

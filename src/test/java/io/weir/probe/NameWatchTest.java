@@ -149,7 +149,7 @@ class NameWatchTest {
     }
 
     @Test
-    void unusable_addresses_are_reported_and_the_others_are_used() {
+    void unusable_addresses_in_a_dns_answer_are_reported_and_the_others_are_used() {
         Result partlyUsable =
                 NameResolver.of(List.of(IpAddress.parse("fe80::2"), IpAddress.parse("2001:db8::1")), "none");
         NameWatch watch = startWatching("web", Result.notFound("the name has no IPv4 address"), partlyUsable);

@@ -15,7 +15,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  * <p>In the table, commas separate the answers, and each number is an address. For example, {@code 1 2, 2, -} means
  * three answers: addresses 1 and 2, then only address 2, then no address.
  *
- * <p>An answer that starts with 0 is treated as the complete address list. Other answers may be partial.
+ * <p>A DNS answer may list only some of a name's addresses. The test marks an answer as complete if its first address
+ * is 0.
  */
 class NamedAddressesTest {
 

@@ -66,7 +66,7 @@ class ScheduleTest {
     void a_periodic_task_does_not_drift_when_the_schedule_is_polled_late() {
         schedule.setTasks(Map.of("a", Duration.ofMillis(1000)), 0);
         List<Long> runTimes = new ArrayList<>();
-        for (long now = 0; now < 100_000; now += 7) { // poll every 7 ms, so tasks start late
+        for (long now = 0; now < 100_000; now += 7) { // 7 does not divide 1000, so most runs start late
             if (!schedule.takeDue(now * NANOS_PER_MILLI).isEmpty()) {
                 runTimes.add(now);
             }

@@ -50,8 +50,8 @@ final class Schedule {
     }
 
     /**
-     * Takes the last test class from the queue, unless it is a lab test. This keeps one JVM free of lab tests, because
-     * running them in every JVM would overload a small machine.
+     * Takes the last test class from the queue, unless it is a lab test. One worker JVM gets all its tests this way,
+     * because running lab tests in every JVM would overload a small machine.
      */
     synchronized Optional<Class<?>> takeFromBack() {
         return Optional.ofNullable(queue.peekLast())

@@ -101,7 +101,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_drain_stays_incomplete_until_other_nodes_take_over_the_connections_of_a_dead_node() {
+    void a_drain_does_not_complete_while_connections_of_a_dead_node_are_still_open() {
         Seed.runCases(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().run(10_000);

@@ -26,8 +26,8 @@ class PersistenceSimulationTest {
 
     /**
      * The minimum time between two updates for one client. It exceeds any network delay, so updates cannot arrive out
-     * of order. Otherwise a delayed update could override a newer one, because the age that it reports excludes the
-     * time in transit.
+     * of order. That matters because an update carries an age instead of a timestamp, so a delayed update looks newer
+     * than it is.
      */
     private static final int UPDATE_GAP_MS = 4_000;
 

@@ -105,8 +105,8 @@ final class SimHost implements Host {
     }
 
     /**
-     * Breaks the link to a peer. With a probability of 50%, this node soon gets a {@code onPeerDown} callback. Later, if the
-     * peer has not reconnected, this node gets a {@code onPeerDead} callback.
+     * Breaks the link to a peer. With a probability of 50%, this node soon gets an {@code onPeerDown} callback. Later,
+     * if the peer has not reconnected, this node gets an {@code onPeerDead} callback.
      */
     void breakLink(NodeId peer) {
         Link link = links.get(peer);

@@ -49,9 +49,9 @@ record ClosedFirewalls(Site site, Traffic traffic) {
     }
 
     /**
-     * Whether blocking this service's clients should raise the alert {@code connections_fail}. That requires that Weir
-     * counts the servers' RSTs, and that the servers stay in service. They stay in service only if the firewall can
-     * block clients without blocking health checks.
+     * Whether the alert {@code connections_fail} is expected when the servers' firewalls reject this service's clients.
+     * The alert needs Weir to count the servers' RSTs. It also needs the servers to stay in service, so their firewalls
+     * must be able to tell health checks from clients.
      */
     private static boolean isReportable(Service service) {
         // The alert depends on the servers' RSTs. Weir does not see them with direct server return, and ignores them if

@@ -24,8 +24,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Checks that a node never silently loses its configuration. The test edits the access lists, injects a fault, and
- * verifies that the edit still applies.
+ * Checks that a configuration change survives a fault. The test edits the access lists, injects the fault, and verifies
+ * that the edit still applies.
  */
 record ConfigFaults(Site site, Traffic traffic, Feature fault) {
 

@@ -55,7 +55,10 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
     /** The index of the server that {@link Version#SERVER_REMOVED} removes. */
     static final int REMOVED_SERVER = 1;
 
-    /** Some source routes contain a host name. It resolves to this unused address, so it affects no traffic. */
+    /**
+     * Some source routes match clients by host name. That name resolves to this unused address, so those routes affect
+     * no traffic.
+     */
     private static final Address NAMED_SOURCE = new Address(19, 99);
 
     /** The variants of the configuration. A test switches between them with a reload or a revision. */
@@ -263,8 +266,8 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
         return route.servers.stream()
                 .filter(server -> server != REMOVED_SERVER || version != Version.SERVER_REMOVED)
                 .flatMap(server -> TargetFiles.containsServer(service, route, server)
-                        // The route's servers share one target file, so list it for only one of them. That is server 0
-                        // or 2, which the test never removes.
+                        // The route's servers share one target file, which must be listed only once. List it in place
+                        // of a server that the test never removes (server 0 or 2).
                         ? Stream.of(target(
                                         service,
                                         proxy,

@@ -218,7 +218,8 @@ enum Feature {
             // - SOURCE_ADDRESSES: a BGP setup already gives each node its own source addresses.
             // - The rest: they need the VIP as a local address, but BGP only routes the VIP to the node.
             case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
-            // DSR does not support these features. For example, Weir would never see a server's RST.
+            // DSR does not support these features. For example, replies bypass Weir, so it would never see a server's
+            // RST.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
             // Two masters both have the VIP. So a server or client on one node cannot reach the other node through the
             // VIP.
@@ -231,8 +232,8 @@ enum Feature {
             // CLIENTS_ON_NODES makes Weir listen on the loopback interface, which does not support native XDP.
             case XDP_NATIVE -> List.of(XDP_GENERIC, CLIENTS_ON_NODES);
             case PER_DATAGRAM -> List.of(HASHED_PERSISTENCE, STORED_PERSISTENCE);
-            // With :source-networks, Weir could miss the FIN of a server that runs on a load balancer node. See
-            // docs/full-nat.md.
+            // These features conflict: with :source-networks, Weir could miss the FIN of a server that runs on a load
+            // balancer node. See docs/full-nat.md.
             case SOURCE_NETWORKS -> List.of(SERVERS_ON_NODES);
             // A target from a file or an SRV record has a single port, so it cannot serve a port range.
             case TARGET_FILES -> List.of(PORT_RANGE, TARGETS_FROM_SRV);

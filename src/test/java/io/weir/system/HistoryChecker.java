@@ -93,8 +93,8 @@ record HistoryChecker(History history) {
         }
         InetSocketAddress peer = connection.peer.orElseThrow();
         List<Address> allowed = new ArrayList<>(service.sourceAddresses());
-        // Just after a failover, the new master may not have detected the VIP yet. A wildcard listener then uses the
-        // node's own address for source NAT, instead of the VIP.
+        // A wildcard listener normally uses the VIP for source NAT. Just after a failover, the new master may not have
+        // noticed that it has the VIP, and uses its own address instead.
         if (service.has(NO_ADDRESS) && history.openedIn(Rule.MOVING, connection)) {
             allowed.addAll(List.of(Address.node(service.serverNet(), 0), Address.node(service.serverNet(), 1)));
         }
@@ -165,7 +165,8 @@ record HistoryChecker(History history) {
     /**
      * Checks that a client reaches the same server as last time, unless the targets have changed.
      *
-     * <p>With BGP, several nodes are active, and they may disagree for up to {@code REPLICATION_SECONDS}.
+     * <p>With BGP, several nodes are active. They may disagree about the client's server for up to {@code
+     * REPLICATION_SECONDS}.
      */
     private boolean keepsServer(List<Connection> earlier, Connection connection) {
         double delaySeconds = connection.plan.service().has(BGP) ? REPLICATION_SECONDS : 0;
@@ -188,8 +189,8 @@ record HistoryChecker(History history) {
 
     private static boolean isPersistent(Connection connection) {
         Service service = connection.plan.service();
-        // Skip the clients that test access lists. They may connect a second time before the sticky table has an entry
-        // for them.
+        // Skip the clients that test access lists. They may reconnect before the sticky table has an entry for them,
+        // and so reach a different server.
         if (Address.LISTED_CLIENTS.contains(connection.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }

@@ -149,7 +149,10 @@ final class Network {
         return "02:00:00:00:%02x:%02x".formatted(address.net(), address.host());
     }
 
-    /** Returns the servers if {@code ofServers} is true. Otherwise returns the router and {@link #neighbour}. */
+    /**
+     * Returns the servers if {@code ofServers} is true. Otherwise returns the router and {@link #neighbour}, a client
+     * in the servers' network.
+     */
     List<Host> neighbours(boolean ofServers) {
         return ofServers ? List.copyOf(servers) : List.of(router, neighbour);
     }
@@ -235,8 +238,9 @@ final class Network {
     }
 
     /**
-     * Disconnects a node from the switches, as in a power failure. The link to its peers goes down first. Otherwise the
-     * node could report a connection as reset, although the RST never reached the client.
+     * Disconnects a node from the switches, as in a power failure. The link to its peers goes down before the link to
+     * the clients. Otherwise the node could tell its peers that a connection was reset, although the RST never reached
+     * the client.
      */
     void unplug(int node) {
         changeLinks(node, "ip link set %s down");
@@ -271,9 +275,9 @@ final class Network {
     }
 
     /**
-     * Congests the link to the clients for 0.4 s, so that all SYNs of a burst arrive before any handshake completes.
-     * Otherwise the first connections would fill a busy server's accept queue, and the server would drop the remaining
-     * SYNs.
+     * Congests the link to the clients for 0.4 s to delay the SYN-ACKs. All SYNs of a burst then reach the server
+     * before any handshake completes. Otherwise completed connections would fill the server's accept queue, and the
+     * server would drop the remaining SYNs.
      */
     private static Void fillQueue() throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {

@@ -128,8 +128,8 @@ final class Node {
     }
 
     /**
-     * Builds a command that runs weir in a private mount namespace. Linux divides CPU time among sessions, so setsid
-     * gives weir a fair share on a busy machine.
+     * Builds a command that runs weir in a private mount namespace and in its own session (setsid). Linux divides CPU
+     * time among sessions, so weir then gets a fair share on a busy machine.
      */
     private String[] commandLine(String... arguments) {
         List<String> commandLine = new ArrayList<>(List.of(

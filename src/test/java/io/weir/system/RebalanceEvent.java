@@ -176,8 +176,8 @@ final class RebalanceEvent {
                 resetConnections.add(connection);
                 openLongLived(connection.plan);
             }
-            // A rebalance waits for the clients that it has reset to reconnect. If it is stalled, simulate another
-            // reconnect.
+            // After resetting connections, a rebalance waits for the clients to reconnect. If it is still waiting, open
+            // one more connection so that it can continue.
             boolean isWaiting = report.path("status").asText().equals("running")
                     && report.path("clients").isEmpty();
             if (isWaiting && !resetByThisRun.isEmpty() && addedCount[0] < EXTRA_CONNECTIONS) {
@@ -201,8 +201,8 @@ final class RebalanceEvent {
     }
 
     /**
-     * Lists the connections to the proxy that this class opened before {@code time} and that are still open. Skips any
-     * that might bypass the VRRP master.
+     * Lists this test's connections to the proxy that have been open since before {@code time}. Skips connections that
+     * might bypass the VRRP master, because the master would not count them.
      */
     private List<Connection> openSince(double time, String proxy) {
         return extraConnections.stream()

@@ -79,7 +79,8 @@ record RebalanceResult(Configuration configuration, Service service, String prox
     }
 
     /**
-     * Whether the rebalance report has counted at least these connections, for every server.
+     * Whether, for every server, the count in the rebalance report is at least the number of {@code connections} that
+     * went to that server.
      *
      * @param field the name of the per-target counter to read from the report
      */

@@ -58,12 +58,15 @@ record Scenario(
                 .withNewerEvents();
     }
 
-    /** Randomly adds unreleased options. Call this last, so that the other random choices stay the same. */
+    /**
+     * Randomly adds options that the last Weir release does not support. Call this last, because drawing random numbers
+     * here would change all later choices for the same seed.
+     */
     private static Service withNewerOptions(Service service, Random random, long seed) {
         Set<Feature> serviceFeatures = EnumSet.copyOf(service.features());
         for (Feature option : Kind.NEWER_OPTION.features()) {
-            // Drawing from the shared generator would change the scenarios of existing seeds. So options added after
-            // SOURCE_NETWORKS use their own.
+            // Each option added after SOURCE_NETWORKS gets its own random generator. Drawing more numbers from the
+            // shared generator would change the scenarios that existing seeds produce.
             Random generator = option.compareTo(Feature.SOURCE_NETWORKS) > 0
                     ? Seed.random(Objects.hash(seed, service.number(), option.name()))
                     : random;
@@ -76,7 +79,8 @@ record Scenario(
 
     /** Inserts random configuration faults, and leaves the rest of the scenario unchanged. */
     private Scenario withConfigFaults() {
-        // Use a separate generator, so that the faults do not change what else the seed produces.
+        // Use a separate random generator, so that picking the faults does not affect the scenario's other random
+        // choices.
         Random random = Seed.random(~seed);
         List<Feature> faults = shuffled(Kind.CONFIG_FAULT, random).stream()
                 .filter(fault -> features.containsAll(fault.prerequisites()))

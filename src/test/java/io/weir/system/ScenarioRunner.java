@@ -106,7 +106,7 @@ final class ScenarioRunner {
         history.log("the nodes are ready");
         List<Service> services = site.scenario.services();
         services.forEach(new PoolWaiter(site)::restore);
-        if (!site.scenario.releasedKeysOnly()) { // earlier releases do not report the problem "connections_fail"
+        if (!site.scenario.releasedKeysOnly()) { // this check needs "connections_fail", which old releases lack
             new ClosedFirewalls(site, traffic).inject();
         }
         services.stream()
@@ -155,7 +155,8 @@ final class ScenarioRunner {
      */
     private void sendBurst(List<Service> services) {
         history.log("a burst of clients for busy servers");
-        // Weir may retry a SYN on another server, so do not check session persistence during the burst.
+        // If a busy server drops a SYN, Weir may retry it on another server. So do not check session persistence during
+        // the burst.
         History.Period retryPeriod = history.begin(
                 Rule.POOL_CHANGES, connection -> connection.plan.service().has(Feature.RETRIES));
         List<Traffic.PreparedConnection> clients = services.stream()

@@ -42,10 +42,10 @@ record ServerEvents(Site site, History history, int server) {
         Predicate<Service> endsConnections = service -> isCrash || service.has(RESET_UNHEALTHY);
         Period changePeriod = beginPoolChange();
         Period resetPeriod = allowConnectionsToEnd(endsConnections);
-        // Tolerate refused connections:
-        // - with retries, only while the server shuts down;
-        // - with health checks, until they detect the failure;
-        // - otherwise, until the server returns.
+        // How long the test tolerates refused connections depends on the service:
+        // - If it has retries: only while the server shuts down.
+        // - If it has health checks: until they detect the failure.
+        // - Otherwise: until the server returns.
         Period downPeriod = history.begin(
                 Rule.MAY_BE_REFUSED,
                 connection -> !connection.plan.service().has(HEALTH_CHECK) && !isRetried(connection));
@@ -73,8 +73,8 @@ record ServerEvents(Site site, History history, int server) {
 
     private static boolean isRetried(Connection connection) {
         Service service = connection.plan.service();
-        // Weir can retry only if the service has at least two servers that are not backups. Server 0 is never a backup,
-        // so it is enough to check server 1.
+        // Weir can retry only if the service has at least two servers that are not backups. Backups have the highest
+        // numbers, so if server 1 is not a backup, neither is server 0.
         boolean hasOtherServer = !service.isBackup(1);
         return service.has(RETRIES) && hasOtherServer && connection.plan.kind() != Connection.Kind.UDP;
     }

@@ -156,8 +156,8 @@ record Service(int number, Set<Feature> features) {
     }
 
     /**
-     * Whether the proxy is configured with explicit NAT source addresses. Without them, a proxy between IPv4 and IPv6
-     * may have to use the node's own address, which cannot fail over.
+     * Whether the proxy is configured with explicit NAT source addresses. Some proxies between IPv4 and IPv6 need them,
+     * because their default source would be the node's own address, which cannot fail over.
      */
     boolean listsSourceAddresses() {
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());

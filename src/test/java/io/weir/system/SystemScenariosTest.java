@@ -100,7 +100,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void the_previous_release_is_tested_without_source_networks() {
+    void scenarios_for_the_previous_release_omit_the_newer_source_networks_option() {
         assertThat(scenarios(50)).anyMatch(scenario -> scenario.has(Feature.SOURCE_NETWORKS));
         assertThat(scenarios(50).map(Scenario::withReleasedKeysOnly))
                 .noneMatch(scenario -> scenario.has(Feature.SOURCE_NETWORKS));

@@ -87,8 +87,8 @@ public final class SystemTestCommand implements Callable<Integer> {
     private Scenario fullScenario(long scenarioSeed) {
         Scenario scenario =
                 against.isPresent() ? Scenario.of(scenarioSeed).withReleasedKeysOnly() : Scenario.of(scenarioSeed);
-        // Configuration faults need commands that older Weir versions lack. Leave the faults out, unless --accidents
-        // asks for them.
+        // Injecting configuration faults needs commands that older Weir versions lack. So when testing such a version,
+        // leave the faults out unless the user requests them with --accidents.
         return against.isPresent() && !accidents ? scenario.withoutConfigFaults() : scenario;
     }
 

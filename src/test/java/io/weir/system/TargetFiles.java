@@ -82,7 +82,7 @@ record TargetFiles(Site site) {
      * restart.
      *
      * <p>To make the latest targets differ from the initial ones, this method first removes one server from the files.
-     * It skips that step for services where it could activate a backup server.
+     * Services with a backup server keep all their servers, so that the backup stays inactive.
      */
     void runWithFilesMissing(Runnable event) {
         if (services().isEmpty()) {

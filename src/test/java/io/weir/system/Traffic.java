@@ -37,7 +37,7 @@ final class Traffic implements AutoCloseable {
     private int nextPort = 33_000;
     private volatile boolean running;
 
-    /** The client that is currently blocked. Empty while the access lists are changing. */
+    /** The client that the access lists currently deny. Empty while the lists are changing. */
     private Optional<Address> blockedClient = Optional.empty();
 
     private CompletableFuture<Void> generator = CompletableFuture.completedFuture(null);

@@ -87,8 +87,8 @@ final class Vrrp implements Steering {
      * Waits until the host has learned the MAC of the node that announced the VIPs. Then deletes the host's neighbour
      * entries for the VIPs.
      *
-     * <p>Avoid "ip neighbour flush": it can trigger two ARP requests. In a split brain, Weir lets only one master
-     * answer the first request. Both answer the second, so the host could keep the wrong MAC.
+     * <p>Avoid "ip neighbour flush": it can delete an entry twice, which makes the host repeat its ARP request. In a
+     * split brain, both VRRP masters answer a repeated request, so the host could learn the wrong MAC.
      */
     void expireNeighbourEntries(Host host, Node announcer) {
         String links = announcer.host().ip("link show");

@@ -115,8 +115,8 @@ public final class Browser implements AutoCloseable {
      * to the time when it was due.
      */
     public void speedUpTimers(int factor) {
-        // The page's clock jumps ahead when a timer fires, and otherwise runs at normal speed. A clock that always ran
-        // fast could make the page's requests time out.
+        // Between timers, let the page's clock run at normal speed. A clock that always ran fast could make the page's
+        // requests time out.
         devTools("Page.addScriptToEvaluateOnNewDocument", Map.of("source", """
                         const now = performance.now.bind(performance);
                         const wait = window.setTimeout;
@@ -150,7 +150,7 @@ public final class Browser implements AutoCloseable {
                 throw new AssertionError("timed out after " + TIMEOUT.toSeconds() + " s waiting until " + description
                         + "; page text: " + text("body") + " " + consoleErrors());
             }
-            // Poll less often as the wait gets longer. A poll is expensive, because it passes through three processes.
+            // Poll less often as the wait gets longer, because each call to the browser is expensive.
             LockSupport.parkNanos(Math.clamp(elapsedNanos / 3, MIN_POLL_NANOS, MAX_POLL_NANOS));
         }
     }

@@ -133,7 +133,7 @@ public final class Chromedriver implements AutoCloseable {
     @Override
     public void close() {
         try {
-            process.getOutputStream().close(); // closing the pipe ends the PID namespace's init process
+            process.getOutputStream().close(); // EOF on stdin ends the process and its children
         } catch (IOException ignored) {
             // The process has already exited.
         }

@@ -19,8 +19,8 @@ public final class Seed {
     private static final boolean IS_CI = "true".equals(System.getenv("CI"));
 
     /**
-     * Quick runs execute 1/10 of the random test cases, and CI executes 1/8. CI repeats the same seeds every time, so
-     * more cases would add little.
+     * Quick runs execute 1/10 of the random test cases, and CI executes 1/8. CI needs few cases, because it uses a
+     * fixed seed and so only repeats the same ones.
      */
     private static final int CASE_DIVISOR = Boolean.getBoolean("weir.quick") ? 10 : IS_CI ? 8 : 1;
 

@@ -16,7 +16,7 @@ public final class CheckLatencies {
 
     private static final List<Duration> BOUNDS = Stream.of(1, 2, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000)
             .map(Duration::ofMillis)
-            .collect(Collectors.toUnmodifiableList()); // with toList(), each Histogram would copy the list
+            .collect(Collectors.toUnmodifiableList()); // lets List.copyOf() in Histogram skip the copy
 
     private final Map<ProxyTarget, Histogram> targets = new ConcurrentHashMap<>();
 
@@ -25,7 +25,7 @@ public final class CheckLatencies {
         targets.computeIfAbsent(target, _ -> new Histogram(BOUNDS)).add(latency);
     }
 
-    /** Frees the histograms of removed targets. They would otherwise pile up on a node that is never scraped. */
+    /** Frees the histograms of removed targets, without waiting for a metrics scrape that may never come. */
     public void retainOnly(Set<ProxyTarget> present) {
         targets.keySet().retainAll(present);
     }

@@ -35,7 +35,10 @@ final class MetricsText {
     private final Consumer<ByteBuffer> chunks;
     private final Map<Duration, byte[]> bounds = new HashMap<>();
 
-    /** An array is several times faster than a StringBuilder when the JVM's C2 compiler is off. */
+    /**
+     * The output buffer. Weir runs without the JVM's C2 compiler, and an array is then several times faster than a
+     * StringBuilder.
+     */
     private byte[] text = new byte[CHUNK_BYTES + CHUNK_BYTES / 8];
 
     private int length;

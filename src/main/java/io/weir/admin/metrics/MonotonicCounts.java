@@ -16,7 +16,10 @@ final class MonotonicCounts<K, S> {
     /** The number of removed targets or proxies whose counts are remembered, in case they are added again. */
     private static final int MAX_REMOVED = 16_384;
 
-    /** How many discovered targets are remembered after removal. They change often, so they have their own limit. */
+    /**
+     * Like {@link #MAX_REMOVED}, but for targets from service discovery. They come and go often, so they are limited
+     * separately.
+     */
     private static final int MAX_REMOVED_DISCOVERED = 1_024;
 
     private final int rowLength;
@@ -55,8 +58,8 @@ final class MonotonicCounts<K, S> {
             for (Map.Entry<S, long[]> before : last.entrySet()) {
                 long[] row = current.get(before.getKey());
                 isSame &= Arrays.equals(row, before.getValue());
-                // A target's counters restart at 0 when it moves to another index. If any counter in the row decreased,
-                // assume that the whole row restarted.
+                // A target's counters restart at 0 when it gets a new index in the BPF map. If one of them has
+                // decreased, assume that they have all restarted.
                 if (row == null || hasDecreased(row, before.getValue())) {
                     add(offsets, before.getValue());
                 }
@@ -81,7 +84,8 @@ final class MonotonicCounts<K, S> {
     /**
      * Converts raw counters into totals that never decrease.
      *
-     * @param isConfigured whether a key is from the configuration; such keys are remembered longer after removal
+     * @param isConfigured whether a key is configured rather than discovered. When a configured key is removed, its
+     *     totals are kept for longer
      */
     Map<K, long[]> updateAll(Map<K, Map<S, long[]>> current, Predicate<K> isConfigured) {
         Map<K, long[]> totals = LinkedHashMap.newLinkedHashMap(current.size());
@@ -100,7 +104,8 @@ final class MonotonicCounts<K, S> {
         }
         keysUpdatedInScrape += counters.lastScrape == currentScrape ? 0 : 1;
         counters.lastScrape = currentScrape;
-        // Never clear this flag: endScrape() still needs it after the target has left the configuration.
+        // Never clear this flag. After a target is removed, endScrape() uses the flag to tell a configured target from
+        // a discovered one.
         counters.wasConfigured |= isConfigured;
         return counters.update(rows);
     }

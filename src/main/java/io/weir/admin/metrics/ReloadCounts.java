@@ -48,7 +48,7 @@ public final class ReloadCounts {
                 + (result == Result.REFUSED ? "; correct the file" : "; remove the cause") + ", then 'weir reload'");
     }
 
-    /** Counts a failed configuration upload, without raising an alert. */
+    /** Counts a failed configuration upload. Raises no alert, because the API caller gets the error. */
     public synchronized void failedForCaller(Result result) {
         counts.merge(result, 1L, Long::sum);
     }

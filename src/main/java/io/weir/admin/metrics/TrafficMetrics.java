@@ -171,7 +171,7 @@ final class TrafficMetrics {
         bytes.add(row[3], reverse);
     }
 
-    /** Merges two maps. Map.copyOf() saves memory. */
+    /** Merges two maps. If both have a key, the value from {@code later} is used. */
     private static <S> Map<S, long[]> union(Map<S, long[]> earlier, Map<S, long[]> later) {
         if (earlier.isEmpty()) {
             return later;

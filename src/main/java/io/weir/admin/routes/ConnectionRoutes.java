@@ -42,7 +42,10 @@ public record ConnectionRoutes(ManagedNode node) {
 
     private static final int DEFAULT_LIMIT = 100;
 
-    /** The cursor for the first page. Passing a cursor makes the node cache its results for the following pages. */
+    /**
+     * A cursor that precedes all connections. The first page uses it, because only a query with a cursor caches its
+     * results for the following pages.
+     */
     private static final Cursor START = Cursor.parse("0.0.0.0:0,0.0.0.0:0,tcp");
 
     /**

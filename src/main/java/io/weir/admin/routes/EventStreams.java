@@ -259,7 +259,10 @@ public final class EventStreams implements AutoCloseable {
     /** The route changes waiting to be sent to one client. */
     static final class RouteBacklog implements AutoCloseable {
 
-        /** The maximum number of unsent route changes. Each change keeps an old configuration in memory. */
+        /**
+         * The maximum number of unsent route changes. A limit is needed because each change refers to an old
+         * configuration, and so keeps it in memory.
+         */
         static final int MAX_BACKLOG = 32_768;
 
         private final Subscription<List<RouteChange>> subscription;

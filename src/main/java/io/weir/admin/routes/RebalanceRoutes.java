@@ -54,8 +54,8 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
     private void runSteps(RunningRebalance rebalance, OutputStream out) throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.whileAuthorized();
         while (true) {
-            // Only the second write after a client disconnects fails. This keepalive adds a write, so that we notice a
-            // disconnect one step earlier.
+            // If the client has disconnected, the first write still succeeds and only the second fails. This keepalive
+            // adds a write, so that we notice a disconnect one step earlier.
             EventStreams.send(out, ": alive\n\n");
             long startMs = System.nanoTime() / 1_000_000;
             RebalanceView view = isAuthorized.getAsBoolean()

@@ -31,7 +31,7 @@ public record Request(Context context, Route route, Access rights, RequestMemory
      */
     static final int MAX_REVISION_BYTES = Math.clamp(Heap.LIMIT / 16, MAX_BODY_BYTES, 24 << 20);
 
-    /** Request bodies up to this size skip the heap reservation, so they never wait behind large uploads. */
+    /** Request bodies up to this size are exempt from the memory budget, so they never wait behind large uploads. */
     private static final int SMALL_BODY_BYTES = 4 << 10;
 
     private static final String SUBJECT = "log-subject";

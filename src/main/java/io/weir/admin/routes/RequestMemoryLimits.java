@@ -9,7 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Limits the total heap that requests use. To avoid deadlock, reserve in this order: body, reload, response. */
+/**
+ * Limits the total heap that requests use. To avoid deadlock, a request must reserve memory in this order: for its
+ * body, for a reload, and for its response.
+ */
 public final class RequestMemoryLimits {
 
     /** How long a request waits for free heap memory. This is long enough for the slowest reload to finish. */

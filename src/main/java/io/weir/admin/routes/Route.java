@@ -142,7 +142,10 @@ public record Route(
         return returns(new Shape.Events(Shape.of(event)), stream);
     }
 
-    /** Returns a copy of this route that reserves heap for each request: enough to list all targets. */
+    /**
+     * Returns a copy of this route in which each request first reserves enough heap memory for a response that lists
+     * all targets.
+     */
     Route reservingHeap() {
         return returns(response, call -> {
             call.reserve().forAllTargets();

@@ -120,7 +120,10 @@ final class Authenticator {
         return isListed(origin) || origins().contains(ANY_ORIGIN);
     }
 
-    /** Whether a web page from this origin may make changes. The page still needs the API key, if there is one. */
+    /**
+     * Whether a web page from this origin may make changes. A wildcard origin allows changes only if the API requires a
+     * key. The page must still send that key.
+     */
     boolean mayChange(String origin) {
         return isListed(origin)
                 || origins().contains(ANY_ORIGIN) && !policy.keys().isEmpty();

@@ -68,6 +68,8 @@ record PoolStatus(Proxy proxy, GroupName name, Group group, List<TargetStatus> t
     }
 
     /**
+     * Explains a target's effective weight, and how much of its connection limit is in use.
+     *
      * @param open the connections that count against the limit
      * @param limit the target's connection limit, or 0 if it has none
      */

@@ -13,7 +13,10 @@ import java.util.Optional;
 /** Writes a record as Jackson would, but without reflection. Reflection is slow without the C2 JIT compiler. */
 public final class RowSerializer extends JsonSerializer<RowSerializer.Row> {
 
-    /** A record that is serialized without reflection. Add each implementation to {@code RowSerializerTest}. */
+    /**
+     * A record that is serialized without reflection. Add each implementation to {@code RowSerializerTest}, which
+     * compares its JSON with Jackson's.
+     */
     @JsonSerialize(using = RowSerializer.class)
     public interface Row {
         /** Returns all components of the record, in the order of their declaration. */

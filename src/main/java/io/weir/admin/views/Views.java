@@ -58,7 +58,7 @@ public final class Views {
             List<SniRouteView> sniRoutes) {}
 
     /**
-     * @param mode the attachment mode; null if the data path is not attached
+     * @param mode the attachment mode; empty (null in JSON) if the data path is not attached
      * @param why the reason for that mode, or for not being attached
      */
     public record InterfaceView(String name, Optional<XdpMode> mode, String why, List<Purpose> purposes) {}

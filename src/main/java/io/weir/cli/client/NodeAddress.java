@@ -85,7 +85,8 @@ public record NodeAddress(
     }
 
     /**
-     * Finds the node that uses this configuration file. If the file is invalid, warns and tries anyway.
+     * Finds the node that uses this configuration file. If the file is invalid, prints a warning and still tries to
+     * find the node.
      *
      * @param isExplicit whether the user gave the node's URL
      * @throws CommandFailure if the file is missing and the node cannot be identified
@@ -96,8 +97,8 @@ public record NodeAddress(
             return Optional.of(NodeLocation.of(services.load(file).desired().settings()));
         } catch (CommandFailure invalid) {
             Optional<NodeLocation> found = services.locateDespiteErrors(file);
-            // If the file is missing, its path may be mistyped. Fail, because the default API address could belong to
-            // the wrong node.
+            // If the configuration file is missing, its path may be mistyped. Fail instead of falling back to the
+            // default API address, which could belong to another node.
             if (found.isEmpty() && !isExplicit && Files.notExists(file)) {
                 throw invalid;
             }

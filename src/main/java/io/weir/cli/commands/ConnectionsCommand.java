@@ -167,7 +167,10 @@ final class ConnectionsCommand extends PrintingCommand {
         }
     }
 
-    /** Prints the connections. A failure after the first row is fatal, because a retry would print duplicates. */
+    /**
+     * Prints the connections. A failure after the first row is fatal, because falling back to the BPF maps would print
+     * those rows again.
+     */
     private static long print(ConnectionPrinter printer, Runnable list) {
         try {
             list.run();

@@ -46,7 +46,7 @@ final class ReloadCommand extends PrintingCommand {
      */
     private List<Change> reload() {
         try {
-            // The empty callback avoids printing configuration errors twice.
+            // Discard warnings about the configuration file, because the reload reports the same errors.
             return node.read(services(), this::reloadByApi, this::reloadBySignal, _ -> {});
         } catch (CommandFailure failure) {
             boolean hasExplicitNode = node.firstGiven().isPresent()

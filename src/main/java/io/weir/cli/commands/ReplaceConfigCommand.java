@@ -52,8 +52,8 @@ abstract class ReplaceConfigCommand extends NodeCommand {
     private @Nullable Integer confirm;
 
     /**
-     * Returns a revision as EDN text for a backup. Unquoted control characters become spaces. Otherwise the CLI would
-     * escape them, which is invalid EDN.
+     * Returns a revision as EDN text for a backup. The CLI escapes control characters in its output, but EDN allows
+     * escapes only in strings. So unquoted control characters are replaced with spaces.
      */
     static String backupText(RevisionTextView revision) {
         return UNQUOTED_CONTROL

@@ -134,10 +134,9 @@ final class TraceCommand extends NodeCommand {
     private static String format(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // Direct server return leaves the addresses unchanged, so print the target explicitly.
-        //
-        // Do not print it for an ICMP error, which may be going to the client. Also skip a packet that is about to be
-        // fragmented: its addresses are translated later.
+        // A forwarded packet with unchanged addresses normally means direct server return, so print its target
+        // explicitly. There are two exceptions: an ICMP error may be going to the client, and a packet that is about to
+        // be fragmented is translated later.
         if (out.equals(in)
                 && packet.verdict().equals(Reason.Verdict.FORWARDED.text())
                 && !packet.reason().equals(Optional.of(Reason.FRAGMENTED.text()))

@@ -58,7 +58,7 @@ final class UsageProblem {
         if (!arg.startsWith("-")) {
             return command.parent() == null ? unknownCommand(arg, suggestions) : surplusArgument(arg, command);
         }
-        String option = arg.replaceFirst("=.*", ""); // the option's value could be a secret
+        String option = arg.replaceFirst("=.*", ""); // omit the option's value, which could be a secret
         String hint = suggestions.isEmpty() ? "" : "did you mean '" + suggestions.getFirst() + "'? ";
         return "unknown option '" + option + "': " + hint + seeHelp(command);
     }

@@ -64,7 +64,10 @@ public final class HostRequirements {
         return desired.proxies().stream().flatMap(proxy -> proxy.listen().interfaces().stream());
     }
 
-    /** Reports an {@code :address-hook} that is not executable, which might go unnoticed until a failover. */
+    /**
+     * Reports an {@code :address-hook} that is not executable. Without this check, the mistake might go unnoticed until
+     * a failover.
+     */
     static List<Finding> addressHook(Settings settings) {
         return settings.addressHook().map(settings.commands()::get).stream()
                 .map(command -> Path.of(command.getFirst()))
@@ -74,7 +77,9 @@ public final class HostRequirements {
                 .toList();
     }
 
-    /** Returns errors that would stop Weir from starting, regardless of its user and working directory. */
+    /**
+     * Returns errors that would stop Weir from starting. Omits errors that depend on Weir's user or working directory.
+     */
     public static List<String> startupErrors(Desired desired) {
         List<String> errors = new ArrayList<>(unusableLocations(desired.settings()));
         List<String> listening = listeningInterfaces(desired).distinct().toList();

@@ -32,8 +32,9 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> ifindexOf)
     private static final List<String> DROP_IN_ROOTS = List.of("usr/lib", "usr/local/lib", "run", "etc");
 
     /**
-     * Warns if systemd-networkd would remove this address. The suggested fix is to make the address static, unless
-     * keepalived manages it: a VRRP backup must not keep the address.
+     * Warns if systemd-networkd would remove this address, and suggests making the address static. If keepalived
+     * manages the address, suggests KeepConfiguration instead, because a static address would also be present on the
+     * VRRP backup.
      */
     Optional<Finding> of(IpAddress address, String interfaceName, boolean isManagedByKeepalived) {
         String fix = isManagedByKeepalived ? "KeepConfiguration=yes" : "Address=" + Cidr.of(address);
@@ -75,7 +76,8 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> ifindexOf)
 
     private static boolean keepsAddress(String settings, IpAddress address) {
         String keepMode = values(settings, "KeepConfiguration").reduce("no", (_, later) -> later);
-        // Even with KeepConfiguration=static, networkd removes deprecated addresses, which include our IPv6 VIPs.
+        // KeepConfiguration=static protects only IPv4 VIPs. Our IPv6 VIPs are marked as deprecated (preferred_lft 0),
+        // and networkd still removes such addresses.
         return keepMode.matches("(?i)yes|true|on|1")
                 || (keepMode.equals("static") && address.family() == IpAddress.Family.V4)
                 || values(settings, "Address")

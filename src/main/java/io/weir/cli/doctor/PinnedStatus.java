@@ -161,7 +161,7 @@ public final class PinnedStatus {
         Map<String, Double> familyShares = new HashMap<>();
         counts.forEach((index, count) -> Optional.ofNullable(image.targets().get(index))
                 .ifPresent(target -> familyShares.merge(target.toString(), count * slotPercent, Double::sum)));
-        // A target may have one share of the IPv4 traffic and another of the IPv6 traffic. Show only one of the two.
+        // If a target gets both IPv4 and IPv6 traffic, its IPv6 share overwrites its IPv4 share, so only one is shown.
         shares.putAll(familyShares);
     }
 

@@ -119,8 +119,9 @@ record RouteChecks(
                 + " through another router, or not at all: make "
                 + (vrrp.isUsed() ? "the floating gateway address" : "this host")
                 + " its default gateway; 'ip route get " + clients.getFirst() + "' on the backend shows the route";
-        // Only warn if the backend's return route may be intended. For example, ECMP may send the replies through a
-        // peer. The route is also harmless if it affects only remote clients and the service has none.
+        // Report a warning instead of an error if the backend's return route may be intended. For example, ECMP may
+        // send the replies through a peer. Or the route may affect only remote clients, which the service might not
+        // have.
         boolean mayBeIntended = anyReturned || REMOTE_CLIENTS.containsAll(clients) || (hasPeers && !vrrp.isUsed());
         return mayBeIntended ? warning(text) : problem(text);
     }

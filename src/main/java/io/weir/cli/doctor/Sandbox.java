@@ -12,8 +12,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Checks whether the unit's restrictions (systemd.exec(5)) keep Weir from using a file or a port. Each check returns a
- * message only if the problem is certain.
+ * Checks whether the restrictions in Weir's systemd unit (systemd.exec(5)) keep Weir from using a file or a port. Each
+ * check returns a message only if the problem is certain.
  */
 final class Sandbox {
 

@@ -77,8 +77,8 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> writeErrors(Sandbox sandbox, ControlPlane control) {
-        // Skip the write check for an existing FIFO: keepalived may have created it, in a directory that Weir cannot
-        // write to.
+        // Check write access for keepalived's FIFO only if Weir has to create it. An existing FIFO works even in a
+        // directory that Weir cannot write to.
         return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.checkWrite(file).stream());
     }
 

@@ -72,7 +72,8 @@ final class SourceAddressChecks {
     private boolean receivesReplies(IpAddress source) {
         Settings settings = desired.settings();
         try (RoutingTable routes = new RoutingTable()) {
-            // Ask the routing table, because an assigned IPv6 address is usable only after duplicate address detection.
+            // Check that the address has a local route. Being assigned is not enough, because an IPv6 address is usable
+            // only after duplicate address detection.
             return routes.isLocal(source.bytes())
                     && (settings.addressHook().isEmpty()
                             || new RoutedAddresses(settings.pinPath()).read().contains(source));

@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * A TCP SYN from a simulated client. It tests whether a backend routes its replies through this host. A closed TCP port
- * replies with an RST, so the test also works for a UDP backend.
+ * A TCP SYN to a backend from a simulated client. If the reply arrives here, the backend routes its replies through
+ * this host. This also works for a UDP backend, because a closed TCP port replies with an RST.
  */
 record SynProbe(IpAddress client, int port, Endpoint backend) {
 
@@ -27,8 +27,8 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
 
     /** Whether the packet is the backend's reply to this probe. */
     private boolean isAnsweredBy(ByteBuffer packet) {
-        // Require a reply to the client's address. If NAT changed the probe's source, the reply proves nothing about
-        // the route to the client.
+        // The probe tests the backend's route to the client, so only a reply to the client's address counts. The reply
+        // goes to another address if NAT has changed the probe's source.
         ByteBuffer expected = ByteBuffer.allocate(2 * client.bytes().length + 4)
                 .put(backend.address().bytes())
                 .put(client.bytes())

@@ -61,7 +61,8 @@ public record VipChecks(Desired desired, List<IfAddress> addresses) {
             if (local.isPresent()) {
                 String link = local.get().interfaceName();
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on " + link));
-                // Warn if systemd-networkd would remove the VIP. Setups with a keepalived FIFO are checked elsewhere.
+                // Warn if systemd-networkd would remove the VIP. If keepalived's notify FIFO is configured, the
+                // keepalived checks give this warning instead.
                 if (fifo().isEmpty()) {
                     NETWORKD.of(vip, link, HeldVips.hasVrrpSocket()).ifPresent(findings::add);
                 }
@@ -164,8 +165,8 @@ public record VipChecks(Desired desired, List<IfAddress> addresses) {
         List<Finding> findings = new ArrayList<>(compare(file, vrrp.roles()));
         findings.addAll(FilterChecks.ofThisHost().checkAdverts(file));
         findings.addAll(KEEPALIVED_HOST.selinux(file));
-        // Check the scripts and tools only if keepalived's process is visible. A container hides both the process and
-        // the host's files.
+        // If keepalived's process is not visible, we may be in a container. The host's scripts and tools would then
+        // wrongly appear to be missing, so skip those checks.
         if (process.isPresent()) {
             findings.addAll(KEEPALIVED_HOST.missingScripts(file));
             findings.addAll(KEEPALIVED_HOST.announcementTools(file, desired));

@@ -17,7 +17,7 @@ import java.util.Optional;
  * The VRRP roles that keepalived has reported to the node.
  *
  * @param isUsed whether the configuration expects keepalived
- * @param roles the role in each VRRP instance; empty if no node is running, because saved roles may be stale
+ * @param roles the role in each VRRP instance; empty if Weir is not running, because the saved roles may then be stale
  */
 public record Vrrp(boolean isUsed, Map<String, VipRole> roles) {
 

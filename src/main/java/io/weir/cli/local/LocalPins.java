@@ -69,8 +69,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.of(() -> {
-            // If a running node still holds VIPs, report that error first. The operator must move the VIPs before
-            // stopping the node.
+            // Taking the lock below fails if the node is running. Check the VIPs before that, so that the operator is
+            // told to move them before stopping the node.
             if (!force && PinLock.holderPid(pinPath).isPresent()) {
                 requireNoVips();
             }

@@ -45,7 +45,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
             return Optional.of("this node is the backup: the traffic is on the other node, so run this command there");
         } catch (CommandFailure e) {
             if (e.exitCode() == ExitCode.UNREACHABLE) {
-                throw e; // give up now, because the next request would only time out too
+                throw e; // the node is unreachable, so give up instead of waiting for another timeout
             }
             return Optional.empty(); // the command's next request will hit the same error and report it
         }
@@ -112,7 +112,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
         node.interfaces().stream()
                 .filter(row -> !node.attachedInterfaces().contains(row.name()))
                 .forEach(row -> out.println("warning: " + row.name() + " is not attached: " + row.why()));
-        // Warn if this node is alone, even if its peers shut down cleanly.
+        // Warn whenever this node is alone. It does not matter whether its peers failed or shut down cleanly.
         if (peers.clusterSize() == 1 && peers.status().equals("running")) {
             out.println(
                     "warning: no peer is alive, so a failure of this host would end its connections; see 'weir cluster'");

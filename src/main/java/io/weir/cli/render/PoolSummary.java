@@ -26,8 +26,8 @@ final class PoolSummary {
             try {
                 return pools.get();
             } catch (CommandFailure e) {
-                // Older nodes lack the "pools" endpoint and answer with 404, for which find() returns empty. Rethrow
-                // any other error.
+                // Older nodes lack the "pools" endpoint and answer with 404. To detect that case, repeat the request
+                // with find(), which returns empty for a 404. Rethrow any other error.
                 if (e.exitCode() != ExitCode.FAILED || node.find("pools").isPresent()) {
                     throw e;
                 }

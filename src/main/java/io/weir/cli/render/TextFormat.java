@@ -47,7 +47,10 @@ public final class TextFormat {
         return millis.map(TextFormat::duration).orElse("-");
     }
 
-    /** Returns an enum constant's name in the admin API. The argument is null if the node sent an unknown constant. */
+    /**
+     * Returns an enum constant's name as the admin API spells it. Returns "?" for null, which stands for a constant
+     * that this Weir version does not know.
+     */
     public static String label(@Nullable Enum<?> constant) {
         return constant == null ? "?" : ViewJson.kebab(constant);
     }

@@ -34,7 +34,10 @@ final class NetworkdDropIns {
     private final NetworkdChecks networkd;
     private final Map<Path, String> files = new TreeMap<>();
 
-    /** Finds the drop-in files of an earlier setup. They will be emptied, so networkd stops adding old addresses. */
+    /**
+     * Finds the drop-in files of an earlier setup. The new setup empties them, so that networkd stops adding old
+     * addresses.
+     */
     NetworkdDropIns(Path etc) {
         this.etc = etc;
         this.networkd = new NetworkdChecks(etc.toAbsolutePath().resolveSibling(""), NetworkInterfaces::index);
@@ -65,7 +68,8 @@ final class NetworkdDropIns {
     void add(List<String> addresses) {
         for (String line : addresses) {
             String[] words = line.split(" ", 3);
-            // As in AddressFile, an IPv6 address skips duplicate address detection and is marked as deprecated.
+            // For IPv6, skip duplicate address detection. Also mark the address as deprecated, so that the host does
+            // not use it as a source address.
             String options = words[0].contains(":") ? "DuplicateAddressDetection=none\nPreferredLifetime=0\n" : "";
             append(words[2], "[Address]\nAddress=" + words[0] + "\n" + options);
         }

@@ -110,8 +110,8 @@ public final class SetupFiles {
     /**
      * Records that Weir replaces another load balancer.
      *
-     * @param fixedAddresses this host's static addresses. They are unsafe as VIPs, because after a failover both hosts
-     *     would have them
+     * @param fixedAddresses this host's static addresses. They are unsafe as VIPs, because this host would keep them
+     *     even after the peer takes them over
      */
     SetupFiles replacing(Dialect replaced, List<IpAddress> fixedAddresses) {
         this.replacedProgram = Optional.of(replaced.program());

@@ -133,7 +133,8 @@ public final class SetupQuestions {
             if (suspects.isEmpty()) {
                 throw new CommandFailure(ExitCode.USAGE, error.lines());
             }
-            // We don't know which answer was wrong, so try each question in turn.
+            // We don't know which answer was wrong. So each time the same error recurs, ask the next of the suspect
+            // questions.
             repeats = error.equals(lastError) ? repeats + 1 : 0;
             lastError = error;
             error.lines().forEach(out::println);

@@ -66,7 +66,10 @@ final class CheckAssignment {
         return Buckets.fingerprint(text, text.length);
     }
 
-    /** Returns a hash of the health check configuration. Nodes split the checks only if their hashes are equal. */
+    /**
+     * Returns a hash of the health check configuration. Nodes divide the health checks among themselves only if their
+     * hashes are equal.
+     */
     long fingerprint() {
         return fingerprint;
     }

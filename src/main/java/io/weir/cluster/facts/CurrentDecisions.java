@@ -59,8 +59,8 @@ final class CurrentDecisions {
     }
 
     /**
-     * Converts this node's operator decisions, such as drains, for sending to peers. The decisions may be outdated, so
-     * they get timestamp 0, which lets any newer decision override them.
+     * Converts this node's operator decisions, such as drains, for sending to peers. The decisions date from before a
+     * restart, so they get timestamp 0, which lets any newer decision override them.
      */
     static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
         HybridTime oldest = new HybridTime(0, 0, self);

@@ -70,8 +70,8 @@ public final class DrainWait {
     }
 
     /**
-     * Takes the interval at which nodes count their connections. After a peer dies, drains wait at least two intervals,
-     * so that the other nodes have time to update their counts.
+     * Sets the interval at which nodes count their connections. After a peer dies, drains wait at least two intervals,
+     * so that the other nodes have time to count the connections that they take over.
      */
     public void setCountInterval(Duration interval) {
         holdMs = Math.max(MIN_HOLD_MS, 2 * interval.toMillis());
@@ -81,7 +81,10 @@ public final class DrainWait {
         hasUnclaimedFlows = predicate;
     }
 
-    /** Resumes the drains after a restart, allowing time for the peers to rejoin. */
+    /**
+     * Resumes the drains after a restart. Cluster-wide drains wait a while for the peers to rejoin and report their
+     * connections.
+     */
     void restore(Set<NodeId> peers, Conditions conditions, long now) {
         participants = peers;
         if (isShared) {

@@ -19,7 +19,9 @@ import java.util.function.Supplier;
 public record EngineFactListener(
         NodeId self, Function<NodeId, String> names, Consumer<ClusterUpdate> engine, Supplier<LocalChecks> checks) {
 
-    /** Passes the targets' cluster-wide state, such as health, to the engine. The same state may be passed twice. */
+    /**
+     * Passes the targets' cluster-wide state, such as health, to the engine. Passing the same state twice is harmless.
+     */
     void apply(Map<FactKey, SharedFact> facts) {
         Map<ProxyTarget, SharedFact.Health> health = new HashMap<>();
         Map<ProxyTarget, SharedFact.Circuit> circuits = new HashMap<>();

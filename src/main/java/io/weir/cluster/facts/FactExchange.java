@@ -125,7 +125,7 @@ public final class FactExchange {
             }
         }
         publish(keys, clock);
-        applyLocally(current); // apply the cluster's state, which may differ from what this node decided
+        applyLocally(current); // apply the cluster-wide target state, which may override this node's decision
     }
 
     /** Shares the operator's health overrides with the peers. An empty Optional removes a target's override. */
@@ -140,7 +140,7 @@ public final class FactExchange {
         });
         facts.entrySet().removeIf(entry -> !tryPut(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        applyLocally(facts); // apply them on this node too, after any older updates that are still queued
+        applyLocally(facts); // apply the overrides on this node too, after any older updates that are still queued
     }
 
     private boolean tryPut(FactKey key, SharedFact fact, ClockReading clock) {
@@ -278,8 +278,8 @@ public final class FactExchange {
             applyLocally(store.configuredFacts(_ -> true));
         }
         if (clock.nowMs() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // This node has just started to share health results. Peers that had not started yet ignored its failure
-            // reports, so send them again.
+            // This node has just enabled the sharing of health results. Peers that enabled it later have ignored this
+            // node's first failure reports, so send those again.
             repeatFailuresAt = Long.MAX_VALUE;
             onDecisions(conflicts.overruledFailures(), clock);
         }
@@ -370,8 +370,8 @@ public final class FactExchange {
     }
 
     /**
-     * Whether the initial sync of target state with all peers is done. Before that, this node does not know which
-     * targets are drained. A node that finds no peers also becomes ready. A ready node stays ready.
+     * Whether the initial sync of target state is done, or this node has found no peers to sync with. Until then, this
+     * node does not know which targets are drained. Once true, the result stays true.
      */
     public boolean isReady() {
         return peers.isReady();

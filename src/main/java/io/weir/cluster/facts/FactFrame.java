@@ -26,7 +26,7 @@ sealed interface FactFrame {
     record Facts(List<AgedFact> entries) implements FactFrame {}
 
     /**
-     * A target's state, with an age so that removed targets can expire.
+     * A target's state and its age. Nodes use the age to decide when to forget the state of a removed target.
      *
      * @param ageMs the time since the target was removed, or 0 if the sender still uses it
      */
@@ -37,7 +37,7 @@ sealed interface FactFrame {
      *
      * @param kinds what the sender shares, such as health or drains
      * @param checksHash identifies the sender's health check settings; 0 if checks are not shared
-     * @param unconfirmed keys that are about to expire; the peer resends those still in use
+     * @param unconfirmed the target states that are about to expire on the sender; the peer resends those still in use
      */
     record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checksHash, List<FactKey> unconfirmed)
             implements FactFrame {
@@ -52,12 +52,15 @@ sealed interface FactFrame {
         }
     }
 
-    /** Asks the peer for the target state in certain hash buckets. Bit n of the mask selects bucket n. */
+    /**
+     * Asks the peer for the state of those targets that hash to the given buckets. Bit n of the mask selects bucket n.
+     */
     record BucketRequest(long buckets) implements FactFrame {}
 
     /**
-     * Ends the response to a {@link Digest} request. {@code checksHash} echoes the requester's hash of its health check
-     * settings. If that hash is outdated by now, the requester synchronizes again.
+     * Ends the response to a {@link Digest} request. {@code checksHash} is copied from the request, and confirms which
+     * of the requester's health check settings the responder knows. If the settings have changed since, the requester
+     * synchronizes again.
      */
     record Done(long checksHash) implements FactFrame {}
 

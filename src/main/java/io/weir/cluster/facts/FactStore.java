@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 /**
  * Stores the target state that the nodes share: health, circuit breakers and drains.
  *
- * <p>A target's state is deleted some time after all nodes have removed the target. Nodes stop sending the state well
- * before then. Otherwise, a node that has just deleted the state could receive it again from a peer.
+ * <p>After all nodes have removed a target, they first stop sending its state, and delete the state only later. Without
+ * this delay, a node that has just deleted the state could receive it again from a peer.
  */
 final class FactStore {
 
@@ -136,7 +136,10 @@ final class FactStore {
         }
     }
 
-    /** Returns the keys that will expire soon, unless a peer confirms that their targets are still configured. */
+    /**
+     * Returns the keys of the facts that are about to expire. Such a fact is kept only if a peer confirms that its
+     * target is still configured.
+     */
     List<FactKey> unconfirmed(long now) {
         return entries.values().stream()
                 .filter(entry -> ageMs(entry, now) >= CONFIRM_AFTER_INTERVALS * interval)

@@ -87,7 +87,8 @@ final class HealthTrust {
     }
 
     boolean isTrusted(SharedFact.Health fact, ProxyTarget target) {
-        // Distrust a peer that has died or stopped checking the target, because it would never report a recovery.
+        // Always trust an operator's report. Trust a peer's report only while the peer is alive and checks the target,
+        // because otherwise the peer would never report a recovery.
         return fact.manual()
                 || peers.isUp(fact.node())
                         && !peersNotSharingHealth.contains(fact.node())

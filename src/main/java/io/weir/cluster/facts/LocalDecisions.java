@@ -55,7 +55,7 @@ final class LocalDecisions {
     /**
      * Decides what to tell the peers about a local event, such as a drain. Returns empty if there is nothing new.
      *
-     * @param reportsHealthy if false, an initial "healthy" result is not sent
+     * @param reportsHealthy whether to send a passed health check if no node has reported on the target yet
      */
     Optional<SharedFact> toFact(
             Decision decision,
@@ -65,7 +65,8 @@ final class LocalDecisions {
             long wallMs) {
         if (decision instanceof Decision.Checked checked && checked.healthy() && current.isEmpty()) {
             lastResults.put(checked.target(), checked);
-            // No node has reported on this target yet. Report it as healthy, but let any failed check override that.
+            // Our check has passed, and no node has reported on this target yet. Report it as healthy, but let any
+            // node's failed check override that.
             return reportsHealthy ? Optional.of(new Health(true, "", false, tick(current, wallMs))) : Optional.empty();
         }
         SharedFact known = current.orElse(null);
@@ -84,8 +85,10 @@ final class LocalDecisions {
     }
 
     /**
-     * Stores a health check result, and returns whether to send it to the peers. If a trusted peer has reported a
-     * failure, a success is sent only if this node's previous check failed too.
+     * Stores a health check result, and returns whether to send it to the peers.
+     *
+     * <p>While a peer still sees the target fail, a success here does not prove a recovery. So that success is sent
+     * only if this node's previous check failed.
      *
      * @param failure the cluster's current failure report for the target, or null
      */
@@ -168,7 +171,7 @@ final class LocalDecisions {
         return discarded;
     }
 
-    /** Finds targets that a peer only assumes to be healthy, but that failed our own check. Returns our results. */
+    /** Returns this node's failed checks that contradict a peer's unverified report that the target is healthy. */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

@@ -59,7 +59,7 @@ record Dialer(IpAddress bind, LinkContext context) {
             return new DialedConnection(channel, context.admit(session, remote.getAddress()), context.refusals());
         } catch (RefusedLinkException refused) {
             closeQuietly(channel);
-            // Count the failure, unless the peer simply hung up or we have counted it already.
+            // Do not count TRUNCATED, which only means that the peer hung up. WRONG_NODE has been counted already.
             if (refused.refusal() != LinkRefusal.TRUNCATED && refused.refusal() != LinkRefusal.WRONG_NODE) {
                 context.refusals().add(refused.refusal(), "the node at " + address);
             }

@@ -8,7 +8,10 @@ import java.util.Optional;
 /** Reads frames from a stream, and throws {@link RefusedLinkException} for an invalid one. Not thread-safe. */
 final class EncryptedFrameReader {
 
-    /** If a frame fails to decrypt, this many earlier nonces are tried. If one of them works, the frame is a replay. */
+    /**
+     * If a frame fails to decrypt, this many earlier nonces are tried. If one of them works, the frame is reported as
+     * replayed instead of forged.
+     */
     private static final int REPLAY_WINDOW = 64;
 
     private final InputStream in;

@@ -105,7 +105,7 @@ record Handshake(
         EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.server());
         writer.send(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, self.bytes()));
         Optional<EncryptedFrame> frame = reader.next(MAX_IDENTITY_BYTES);
-        if (frame.isEmpty() && hello.version() > Hello.V1) { // the caller authenticated, and then hung up
+        if (frame.isEmpty() && hello.version() > Hello.V1) { // the peer read our identity, and hung up
             throw new DeclinedLinkException("the peer expected another node");
         }
         return new Session(hello.kind(), identity(frame), reply.keyId(), keys.forwardSecret(), reader, writer);

@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
  * @param bootId a random id that changes on every restart
  * @param uptime sent instead of a start time, because the hosts' clocks differ
  * @param hostName the name to display, if any
- * @param readiness whether the node could take over a VIP when it connected
+ * @param readiness whether the node is ready to take over a VIP, as of this message
  */
 public record Identity(
         NodeId node,
@@ -35,7 +35,10 @@ public record Identity(
         Readiness readiness,
         Set<Capability> capabilities) {
 
-    /** An optional feature of the replication protocol. Older versions may omit the bytes that hold these flags. */
+    /**
+     * An optional feature of the replication protocol. A node announces each feature with a flag. If an older version
+     * omits a flag, the feature counts as unsupported.
+     */
     public enum Capability {
         SPLICING(1),
         SOURCE_NAT(4),
@@ -61,7 +64,10 @@ public record Identity(
 
         public static final Readiness UNKNOWN = new Readiness(false, List.of(), List.of());
 
-        /** The maximum length of each peer list. Older Weir versions reject a handshake message that is too large. */
+        /**
+         * The size limit of {@code owners} and {@code incomplete}. Older Weir versions reject a handshake message that
+         * is too large.
+         */
         private static final int MAX_HASHES = 64;
 
         public Readiness {

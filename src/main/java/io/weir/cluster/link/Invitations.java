@@ -22,7 +22,7 @@ public final class Invitations {
 
     private final Map<Long, Invitation> pending = new ConcurrentHashMap<>();
 
-    /** Creates a one-time token. A new node uses it to fetch the given message (keyring and configuration). */
+    /** Creates a one-time token. A new node uses it to fetch {@code payload}: the keyring and the configuration. */
     public String issue(byte[] payload) {
         byte[] secret = new byte[ClusterKey.BYTES];
         new SecureRandom().nextBytes(secret);
@@ -53,7 +53,7 @@ public final class Invitations {
         if (!token.matches("\\p{XDigit}{64}")) {
             throw new IllegalStateException("invalid token: 'weir cluster invite' prints one of 64 hexadecimal digits");
         }
-        // Key derivation takes time, so do it before connecting.
+        // Derive the key before connecting, so that this slow step does not count against the handshake's timeout.
         LinkSecurity security = new LinkSecurity(Keyring.parse("the token", token), true);
         Socket socket = new Socket();
         try (socket) {

@@ -117,8 +117,8 @@ public final class Links implements AutoCloseable {
     }
 
     /**
-     * Changes the keys and security requirements. Outgoing connections are reopened, and incoming connections that are
-     * no longer allowed are closed. Queued frames are lost only if the peer does not meet the new requirements.
+     * Changes the keys and security requirements. Incoming connections that are no longer allowed are closed. Outgoing
+     * connections are reopened and keep their queued frames, unless the peer does not meet the new requirements.
      */
     public void setSecurity(LinkSecurity next) {
         LinkSecurity old = security.getAndSet(next);

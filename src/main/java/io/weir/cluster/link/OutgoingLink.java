@@ -227,7 +227,7 @@ public final class OutgoingLink implements AutoCloseable {
             this.capacity = capacity;
         }
 
-        /** An empty queue accepts a frame of any size. */
+        /** Queues a frame, or returns false if it does not fit. An empty queue accepts a frame of any size. */
         synchronized boolean offer(byte[] frame) {
             int size = frame.length + OVERHEAD;
             if (bytes > 0 && bytes + size > capacity) {

@@ -8,8 +8,9 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.GCMParameterSpec;
 
 /**
- * AES-256-GCM for one direction of one session. The nonce is the frame's sequence number, so a frame that is repeated,
- * reordered or from another session fails to decrypt. The 64-bit number never wraps in practice.
+ * AES-256-GCM for one direction of one session. Each session has its own keys, and the nonce is the frame's sequence
+ * number. So a frame that is repeated, reordered or from another session fails to decrypt. The 64-bit number never
+ * wraps in practice.
  */
 final class SessionCipher {
 

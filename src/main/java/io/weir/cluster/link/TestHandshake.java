@@ -12,8 +12,8 @@ import java.time.Duration;
 import java.util.UUID;
 
 /**
- * Tests connectivity to a node with a handshake, without joining the cluster. The handshake runs to its end, because a
- * node with protocol version 1 counts an aborted handshake as an error.
+ * Tests whether a node is reachable, by performing the cluster handshake without joining. The handshake is always
+ * completed, because a node with protocol version 1 counts an aborted handshake as an error.
  */
 public final class TestHandshake {
 
@@ -23,7 +23,7 @@ public final class TestHandshake {
 
     public sealed interface Result {}
 
-    /** The handshake succeeded. {@code hasFirstKey} is true if the called node knows the first key in our keyring. */
+    /** The handshake succeeded. {@code hasFirstKey} is false if it had to fall back to a later key in our keyring. */
     public record Success(Identity node, boolean hasFirstKey) implements Result {}
 
     public record Refused(LinkRefusal refusal, String reason) implements Result {}
@@ -55,7 +55,8 @@ public final class TestHandshake {
 
     static Session handshake(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         socket.setSoTimeout(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
-        // The remote node must not connect back to us. A node never dials its own address, so announce that as ours.
+        // The remote node must not connect back to us. So announce the remote node's address as ours, because a node
+        // never dials its own address.
         Identity self = new Identity(PROBE_ID, UUID.randomUUID(), address, Duration.ZERO);
         Handshake.IdentityProvider provider =
                 node -> new Identity(PROBE_ID, self.bootId(), node.address(), self.uptime());

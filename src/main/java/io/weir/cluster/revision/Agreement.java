@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 /**
  * Makes all nodes run the same configuration revision. Not thread-safe.
  *
- * <p>A new revision is committed once every live peer has agreed. Nodes that miss it fetch it later.
+ * <p>A new revision is committed once every live peer has agreed. Nodes that were offline fetch it later.
  */
 public final class Agreement {
 
@@ -342,7 +342,7 @@ public final class Agreement {
                 livePeers,
                 unfetched.stream().findFirst().map(peer -> "the revisions of " + peer + " are not fetched yet"),
                 statuses.values().stream().anyMatch(Status::canTakeOver),
-                !hasRefused && peerHasNewerRevision()); // a node that has refused a revision is stuck, not catching up
+                !hasRefused && peerHasNewerRevision()); // isCatchingUp; false if this node has refused a revision
     }
 
     private List<String> peersWithout(Predicate<Status> expected) {

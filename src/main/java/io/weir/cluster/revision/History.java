@@ -93,8 +93,9 @@ public record History(Map<String, Header> byId) {
         Set<String> settled = byId.values().stream()
                 .flatMap(header -> header.discards().stream())
                 .collect(Collectors.toSet());
-        // A reinstalled node recreates its first revision under a new id. Collect the text hashes of first revisions
-        // that were already discarded, so that such a copy is not reported as lost.
+        // An operator may already have discarded a node's conflicting first revision. If that node is reinstalled, it
+        // recreates the revision under a new id. Recognize the copy by its text hash, so that the conflict is not
+        // reported again.
         Set<String> settledFirstTexts = byId.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::baseHash)
@@ -115,12 +116,12 @@ public record History(Map<String, Header> byId) {
 
     /**
      * Whether {@code first}, a revision without a parent, equals a revision in {@code chain} apart from its access
-     * lists. The lists can differ harmlessly after a reinstall or an upgrade.
+     * lists. A reinstall or an upgrade can create such a revision, which is not a real conflict.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // Do not ignore the access lists if each side has only its initial revision, and both revisions contain
-                // lists.
+                // Exception: two initial revisions that both contain access lists are a real conflict, unless the chain
+                // already has later revisions.
                 .filter(winner -> chain.size() > 1 || !first.isFirstWithLists() || !winner.isFirstWithLists())
                 .anyMatch(winner -> first.baseHash().equals(winner.baseHash()));
     }
@@ -131,8 +132,8 @@ public record History(Map<String, Header> byId) {
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // A lower number suggests an ancestor. But in a pruned history, the revision could be on a conflicting branch.
-        // So check the time too: an ancestor cannot have been created after "oldest".
+        // A revision with a lower number than "oldest" is probably its ancestor. But in a pruned history, it could be
+        // on a conflicting branch. So check the time too: an ancestor cannot have been created after "oldest".
         boolean isNewerChange = chain.size() >= retention(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().timeMs() > oldest.origin().timeMs();

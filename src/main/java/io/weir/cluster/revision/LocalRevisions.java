@@ -93,7 +93,7 @@ public final class LocalRevisions {
         }
     }
 
-    /** Returns an error message if the revision cannot be stored. */
+    /** Stores a revision. Returns an error message if that fails. */
     Optional<String> add(Revision revision, long now) {
         if (history.get(revision.id()).isPresent()) {
             return Optional.empty();
@@ -127,7 +127,7 @@ public final class LocalRevisions {
         }
     }
 
-    /** Applies the newest configuration revision that works. */
+    /** Applies the newest configuration revision. If that fails, falls back to an earlier revision. */
     void applyNewest(long now) {
         if (now >= repairAt) {
             repairAt = now + REPAIR_INTERVAL_MS;

@@ -46,7 +46,8 @@ public record Revision(Header header, String encoded) {
      * A configuration revision's metadata.
      *
      * @param parent the previous revision's id; empty if there is none
-     * @param baseHash if there is no parent, the hash of the text without its access lists; otherwise {@code textHash}
+     * @param baseHash like {@code textHash}, but ignores access lists if there is no parent. It identifies an initial
+     *     revision that a reinstalled node has recreated
      * @param confirmSeconds the time until an automatic rollback; 0 for never
      * @param discards the ids of revisions that an operator has discarded
      * @param size the total length in characters

@@ -40,7 +40,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
 
     /**
      * @param unresolved the host names that failed to resolve
-     * @param encoded the serialized revision; may be only its header
+     * @param encoded the serialized revision, or only its header if the entry was read from the file {@code onDisk}
      */
     public record Entry(String id, String textHash, Set<String> unresolved, String encoded) {
 

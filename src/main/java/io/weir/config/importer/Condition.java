@@ -10,14 +10,14 @@ import java.util.function.Predicate;
 /**
  * Tests whether an imported rule applies to a connection.
  *
- * @param keySets server names or client prefixes, used to speed up rule lookup. A connection that passes the test must
- *     match a key in every set
+ * @param keySets sets of server names or of client prefixes, used to speed up rule lookup. The test can pass only if
+ *     the connection matches at least one element of each set
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
     /**
-     * The most server names or client prefixes in one key set. Larger sets are not indexed for rule lookup, to save
-     * memory.
+     * The maximum number of server names or client prefixes in one key set. Larger sets are not indexed for rule
+     * lookup, to save memory.
      */
     private static final int MAX_KEYS = 256;
 

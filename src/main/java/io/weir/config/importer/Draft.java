@@ -193,7 +193,7 @@ final class Draft {
 
     /**
      * Converts an imported idle timeout to Weir's settings. A timeout above Weir's maximum has to be shortened. In that
-     * case, omit {@code :on-idle :reset}, or Weir would reset connections that the old load balancer kept open.
+     * case, omit {@code :on-idle :reset}, or Weir would reset idle connections sooner than the old load balancer did.
      */
     static Map<String, String> idleTimeout(long millis) {
         Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));

@@ -27,7 +27,10 @@ final class Forms {
         return '"' + printable(oneLine) + '"';
     }
 
-    /** Formats a health check payload as a string if it is printable, otherwise as hex. Each input char is one byte. */
+    /**
+     * Formats a health check payload as a string if it is printable, otherwise as hex. The hex form uses Latin-1 if
+     * possible, and otherwise UTF-8.
+     */
     static String payload(String text) {
         if (Patterns.matches(text, "[ -~\r\n\t]*")) {
             return string(text);

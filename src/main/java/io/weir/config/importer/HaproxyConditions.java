@@ -192,7 +192,7 @@ final class HaproxyConditions {
         try {
             matchKeys.files.put(path, patterns.stream().map(Cidr::parse).collect(Collectors.toSet()));
         } catch (IllegalArgumentException otherFormat) {
-            // Weir cannot read this file directly, because some lines are not IP prefixes.
+            // Some lines are not IP prefixes, so Weir's configuration cannot refer to this file.
         }
         origin.differs("unless the proxy names " + path
                 + " as a :file, its entries are copied, and later edits of the file have no effect");

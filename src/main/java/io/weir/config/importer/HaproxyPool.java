@@ -260,7 +260,7 @@ final class HaproxyPool {
                 }
             }
             case "uri", "url_param", "hdr" -> {
-                if (isHttp) { // in TCP mode, HAProxy falls back to round robin, which Weir supports
+                if (isHttp) { // in TCP mode, HAProxy replaces these HTTP algorithms with round robin
                     throw new Unsupported(Remarks.NO_HTTP);
                 }
             }

@@ -190,7 +190,7 @@ final class HaproxyReader {
         return words;
     }
 
-    /** Whether the word that follows {@code words} is an address. */
+    /** Whether the next word of a configuration line is an address, given the words read so far. */
     private static boolean isAddress(List<String> words) {
         return !words.isEmpty() && words.size() == ADDRESS_INDEX.getOrDefault(words.getFirst(), 0);
     }

@@ -17,7 +17,10 @@ final class HaproxyRules {
     private final RuleList<Directive> backends = new RuleList<>();
     private final RuleList<String> servers = new RuleList<>();
 
-    /** The errors of "accept" rules that failed to import, by phase. They matter only if a "reject" rule follows. */
+    /**
+     * The errors of "accept" rules that failed to import, by HAProxy phase. They are reported only if a "reject" rule
+     * follows, because HAProxy accepts by default anyway.
+     */
     private final Map<String, Map<Directive, String>> unconvertedAccepts = new LinkedHashMap<>();
 
     private final HaproxyFile file;

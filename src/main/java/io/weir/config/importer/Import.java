@@ -23,18 +23,18 @@ public final class Import {
         OWN_PAGE,
         /** Backends on this host will see the client's IP instead of the load balancer's. */
         CLIENT_ADDRESS,
-        /** The original load balancer and Weir may treat IPv4 clients differently. */
+        /** Weir may treat IPv4 clients differently than the original load balancer does. */
         IPV4_CLIENTS,
         /** The original load balancer and Weir may accept, refuse or route IPv6 clients differently. */
         IPV6_CLIENTS,
         /** Weir does not serve clients that run on the balancer's own host. */
         LOCAL_CLIENTS,
         /**
-         * The original SNI pattern also matched longer names that Weir does not, such as a.b.example.com for
-         * *.example.com.
+         * An SNI pattern matches more names in the original load balancer than in Weir. For example, *.example.com also
+         * matches a.b.example.com there.
          */
         LONGER_NAMES,
-        /** The original load balancer and Weir treat clients differently while a server is down. */
+        /** While a server is down, Weir treats clients differently than the original load balancer does. */
         SERVER_DOWN,
         /** A configuration line could not be converted, so Weir's behavior may differ in any way. */
         ANYTHING;

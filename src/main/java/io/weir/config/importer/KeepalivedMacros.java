@@ -38,8 +38,8 @@ final class KeepalivedMacros {
     }
 
     /**
-     * Whether a line ends in a backslash. Comments are ignored, because there the same byte may be the second half of a
-     * Shift JIS or GBK character.
+     * Whether a line ends in a backslash. A backslash in a comment does not count, because that byte may really be the
+     * second half of a Shift JIS or GBK character.
      */
     static boolean endsInBackslash(String text) {
         return text.stripTrailing().endsWith("\\")
@@ -95,7 +95,8 @@ final class KeepalivedMacros {
     }
 
     private void expandLoop(Directive loop, String arguments, Runnable body) {
-        // If a ~LST loop has several variables, each row of values is enclosed in braces.
+        // If keepalived's ~LST (a loop over a list) has several variables, the values for each iteration are enclosed
+        // in braces.
         boolean hasRows = arguments.strip().startsWith("{");
         List<List<String>> rows = Stream.of(arguments.strip().split(hasRows ? "}\\s*,?" : ",", hasRows ? 0 : -1))
                 .map(row -> Stream.of(row.replace("{", "").split(",", -1))

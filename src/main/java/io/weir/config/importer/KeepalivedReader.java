@@ -154,7 +154,10 @@ public final class KeepalivedReader {
         add(line, words);
     }
 
-    /** Skips a "//" comment. As in keepalived, a "{" at the end of the comment still opens a block. */
+    /**
+     * Skips a "//" comment. keepalived does not recognize such comments, so a "{" at the end of the line still opens a
+     * block.
+     */
     private void skipSlashComment(Line line, List<String> words, String lastToken) {
         Directive comment = draft.remarks.dummy(line, "//");
         comment.differs(
@@ -198,7 +201,7 @@ public final class KeepalivedReader {
         for (int i = 0; i < line.length() && (quote != 0 || "#!".indexOf(line.charAt(i)) < 0); i++) {
             char next = line.charAt(i);
             boolean isBrace = splitsBraces && (next == '{' || next == '}');
-            // A single apostrophe is ordinary text, for example in a password.
+            // An apostrophe without a closing one is ordinary text, for example in a password.
             boolean opensQuote = quote == 0 && (next == '"' || (next == '\'' && line.indexOf(next, i + 1) > 0));
             if (next == quote || opensQuote) {
                 quote = quote == 0 ? next : 0;

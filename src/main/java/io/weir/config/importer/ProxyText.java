@@ -126,7 +126,7 @@ final class ProxyText {
         Set<IpAddress> vips = Set.copyOf(addresses);
         Pool.servers(pools)
                 .filter(server -> !server.isNamed())
-                // Skip servers that need IPv4/IPv6 translation, because they never see the client's address.
+                // Do not warn about servers behind IPv4/IPv6 translation: they never see the client's address.
                 .filter(server -> vips.stream().anyMatch(address -> server.mayServe(address.family())))
                 .filter(server ->
                         IpAddress.parse(server.host).isLoopback() || vips.contains(IpAddress.parse(server.host)))
@@ -184,7 +184,10 @@ final class ProxyText {
         return Stream.concat(denied.stream(), toDeny.stream()).toList();
     }
 
-    /** Returns the proxy's options. A proxy has only one set, so they are taken from its main server pool. */
+    /**
+     * Returns the proxy's options. Each imported server pool has its own options, but a Weir proxy has only one set, so
+     * the main pool's options are used.
+     */
     private Map<String, String> options() {
         Pool primary = routing.defaultPool()
                 .filter(pool -> pool.servers.size() > 1)
@@ -204,14 +207,16 @@ final class ProxyText {
             primary.origin.differs(
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
-        // If there is no persistence table, or SNI routes rule it out, provide session persistence by hashing.
+        // Use hash-based session persistence if the pool has no persistence table. Also use it with SNI routes, which
+        // do not support such a table.
         if (!usesTable(primary) || !routing.byName().isEmpty()) {
-            // Hash-based persistence affects only the default pool, so ignore the other pools.
+            // A proxy's ":session-persistence true" applies only to its default pool, so ignore the other pools.
             boolean usesHash =
                     routing.defaultPool().filter(this::hasPersistence).isPresent();
             options.compute("session-persistence", (_, _) -> usesHash ? "true" : null);
         }
-        // Session persistence overrides per-datagram balancing, as it does in the imported configuration.
+        // If both options are set, session persistence overrides per-datagram balancing, as in the original load
+        // balancer.
         if (options.containsKey("session-persistence")) {
             options.remove("per-datagram");
         }

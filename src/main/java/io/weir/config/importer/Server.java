@@ -44,8 +44,8 @@ final class Server {
     }
 
     /**
-     * Switches to DNS SRV lookup. The server's weight then scales the SRV records' weights, and 100 leaves them
-     * unchanged.
+     * Switches to DNS SRV lookup. The server's weight then acts as a percentage of each SRV record's weight. So a
+     * nonzero weight is set to 100, which leaves the records' weights unchanged.
      */
     void useSrv(String srvName) {
         setHost(srvName);

@@ -153,8 +153,8 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script, which makes Weir's VIPs follow keepalived's first virtual address. Without the script,
-     * keepalived would not move VIPs that are added to Weir later.
+     * Adds the weir-vips script, which moves Weir's VIPs to the host that holds keepalived's first virtual address.
+     * Without the script, VIPs that are added to Weir later would not fail over.
      *
      * @return the VRRP instance that must track the script, if any
      */
@@ -222,7 +222,10 @@ final class VrrpText {
         }
     }
 
-    /** Whether keepalived's file runs any scripts. Adding enable_script_security could break those scripts. */
+    /**
+     * Whether keepalived's configuration runs any scripts. If so, the import does not add the option
+     * enable_script_security, which could break those scripts.
+     */
     private boolean hasScripts() {
         return topLevel.stream()
                 .filter(block -> !KeepalivedVirtualServers.isIpvsBlock(block))

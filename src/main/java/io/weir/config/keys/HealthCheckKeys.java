@@ -49,7 +49,8 @@ public final class HealthCheckKeys {
                 keys.key("port", "port to check").inherited(Kind.PORT, "the target's port", HealthCheck::port),
                 keys.key("verify-tls", "verify the target's certificate").flag(HealthCheck::verifyTls));
         check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
-        // Health checks use the proxy's PROXY protocol version, or version 1 if the proxy sets none.
+        // This key only turns the PROXY header on or off. The header has the version that the proxy sets, or else
+        // version 1.
         check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                 .maybe(
                         Kind.FLAG,

@@ -51,8 +51,8 @@ public final class ListenKeys {
             Structure.of(HINT, ListenKeys::read).named("Listen", JsonSchema.exactlyOneOf(List.of("port", "ports")));
 
     /**
-     * A loose limit that keeps an oversized file from exhausting the parser's memory. The exact limit is checked later,
-     * when the host's interfaces are known.
+     * A loose limit on the number of listeners, which keeps an oversized file from exhausting the parser's memory. The
+     * exact limit is checked later, when the host's interfaces are known.
      */
     public static final int MAX_LISTENERS = 2 * Listen.MAX_LISTENERS;
 

@@ -26,8 +26,8 @@ public final class RouteKeys {
     private static final Map<String, Object> TARGETS_ONCE = JsonSchema.exactlyOneOf(List.of("target", "targets"));
 
     /**
-     * The schema of a source route. It lacks the proxy's defaults, so use it only for output. To parse, use {@link
-     * #sourceRoute}.
+     * The schema of a source route, for output only. To parse a route, use {@link #sourceRoute}, which can apply the
+     * defaults that the route inherits from its proxy.
      */
     public static final Structure<SourceRoute> SOURCE_ROUTE = sourceRoute(GroupKind.ANY);
 

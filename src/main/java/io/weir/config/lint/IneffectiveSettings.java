@@ -98,7 +98,8 @@ public final class IneffectiveSettings {
 
     private static Stream<String> weightNote(Proxy proxy, Group group) {
         List<Target> targets = group.targets();
-        // The weights of :srv and :file targets are scaling factors, so they need not add up to 100.
+        // This check looks for percentages that do not add up to 100. Skip groups with :srv or :file targets, whose
+        // weights are scaling factors.
         if (targets.size() < 2
                 || targets.stream()
                         .anyMatch(
@@ -125,7 +126,8 @@ public final class IneffectiveSettings {
     private void checkPoolKeys(String path, Proxy proxy) {
         boolean hasTcp = proxy.listen().protocols().contains(Protocol.TCP);
         if (proxy.groups().noneMatch(IneffectiveSettings::hasBackup)) {
-            // Do not warn if the proxy uses SRV records, because their priorities can also define backups.
+            // These settings have no effect without backup targets. But do not warn if the proxy uses SRV records,
+            // whose priorities can also define backups.
             if (proxy.names()
                     .flatMap(name -> TargetSource.of(name).stream())
                     .noneMatch(source -> source.kind() == TargetSource.Kind.SRV)) {
@@ -318,7 +320,8 @@ public final class IneffectiveSettings {
         forEachProxy((path, proxy) -> {
             proxy.option(ProxyOption.HEALTH_CHECK)
                     .ifPresent(check -> warnOfHttpOnlyKeys(path + ".health-check", check.type()));
-            // Finding targets in the configuration text is slow, so skip the proxy if no target has its own check.
+            // Finding targets in the configuration text is slow, so skip the proxy if no target has its own health
+            // check.
             if (proxy.targets().anyMatch(target -> target.healthCheck().isPresent())) {
                 lines.forEachGroup(path, proxy, (keyPath, group) -> checkHealth(keyPath, proxy, group));
             }

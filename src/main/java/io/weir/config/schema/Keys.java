@@ -117,7 +117,8 @@ public final class Keys<R> {
 
     /** Whether the caller can skip reading this key because it is absent. */
     public boolean skipIfMissing(String name) {
-        // declaredBy() sets a collector to list every key that a parser can read. In that case, skip no key.
+        // A non-null collector means that declaredBy() is recording which keys the parser reads. The parser must then
+        // read absent keys too.
         if (collector != null || has(name)) {
             return false;
         }
@@ -171,7 +172,7 @@ public final class Keys<R> {
             }
         }
 
-        /** Wraps a getter's result in an Optional. During parsing, getters are unused, so this returns a cheap stub. */
+        /** Wraps a getter's result in an Optional. Returns a cheap stub while parsing, which never calls the getter. */
         private <T> Function<R, Optional<T>> wrap(Function<R, T> value) {
             return collector == null ? _ -> Optional.empty() : value.andThen(Optional::of);
         }

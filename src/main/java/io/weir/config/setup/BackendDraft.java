@@ -98,7 +98,8 @@ public record BackendDraft(
             commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
-        // Strict rp_filter would drop the tunnel's packets. Use loose mode (2), which needs an address on the device.
+        // Strict rp_filter would drop the tunnel's packets, so use loose mode (2). Even loose mode drops them if the
+        // device has no address, so also add the VIP to the device.
         if (isV4) {
             commands.addAll(List.of(sysctl(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }

@@ -77,8 +77,8 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement layout) {
     }
 
     /**
-     * Returns the NAT source addresses. With VRRP the default is a VIP, because the source address must move on a
-     * failover.
+     * Returns the NAT source addresses. With VRRP the default is a VIP, so that the targets' replies reach the new
+     * master after a failover.
      */
     private List<IpAddress> sources(IpAddress vip) {
         Family family = request.backendFamily(vip);

@@ -105,6 +105,7 @@ public final class Setup {
 
     /**
      * Returns the addresses that Weir's systemd service must assign at startup, as {@code ADDRESS/BITS dev INTERFACE}.
+     * Omits addresses that the host gets in another way.
      *
      * @param added the addresses that the service already assigns
      */

@@ -93,8 +93,8 @@ public record SetupRequest(
     }
 
     /**
-     * Whether the two load balancers can also be backends. This needs full NAT: plain NAT replies would bypass the
-     * active node, and DSR would need the VIP on both nodes.
+     * Whether the two load balancers can also be backends. This needs full NAT. With plain NAT, a backend on the
+     * standby node would reply directly to the client, bypassing the active node. DSR would need the VIP on both nodes.
      */
     boolean allowsNodesAsBackends() {
         return isPair() && mode == Mode.FULL_NAT;

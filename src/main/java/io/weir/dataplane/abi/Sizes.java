@@ -5,8 +5,8 @@ import io.weir.model.Settings;
 import java.util.Optional;
 
 /**
- * Computes the sizes of the BPF maps. Each connection gets about three flow slots: IPv6 needs two, and half-open flows
- * need room too. Spare slots also keep lookups short.
+ * Computes the sizes of the BPF maps. The flow table has about three slots per connection, because an IPv6 flow
+ * occupies two slots and half-open flows need room too. Spare slots also keep lookups short.
  *
  * @param totals true to reserve traffic counters for every flow, false for at most 65,536
  * @param maxReplicas the maximum number of flows replicated from peers
@@ -52,7 +52,10 @@ public record Sizes(int maxConnections, boolean totals, int maxReplicas) {
         return Math.toIntExact(Math.max(MIN_BUCKETS, groups * BUCKETS_TRIED));
     }
 
-    /** The bucket count of the NAT port map. The minimum leaves room for ports in TIME-WAIT. */
+    /**
+     * The bucket count of the NAT port map. It has a lower limit, so that even a small map has room for ports in
+     * TIME-WAIT.
+     */
     public int portBuckets() {
         return Math.max(MIN_PORT_BUCKETS, buckets() / 2 * 7);
     }

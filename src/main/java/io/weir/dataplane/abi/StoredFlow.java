@@ -37,7 +37,7 @@ public final class StoredFlow {
     public boolean loadResponse(byte[] response) {
         System.arraycopy(response, 0, bucket, 0, response.length);
         recordOffset = 0;
-        // The BPF program returns the flow's table index in the padding field.
+        // The response carries the flow's table index in a field that is otherwise padding.
         firstIndex = (int) FlowAbi.FlowAddresses.PAD.get(bucket, SLOTS.width(), 0);
         return state() != FlowState.NONE;
     }
@@ -115,8 +115,8 @@ public final class StoredFlow {
     }
 
     /**
-     * Whether the connection is open. A timed-out TCP flow still counts as open. Keep this in sync with {@code
-     * is_open()} in {@code bpf/flow/state.h}.
+     * Whether the connection is open. A TCP flow past its idle timeout counts as open, because neither end has closed
+     * it. Keep this in sync with {@code is_open()} in {@code bpf/flow/state.h}.
      */
     public boolean isOpen() {
         FlowState state = state();

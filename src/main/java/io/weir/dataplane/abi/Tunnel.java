@@ -15,7 +15,9 @@ public final class Tunnel {
 
     private Tunnel() {}
 
-    /** Encodes the tunnel to a target. The source address is left unset, so the data path takes it from the route. */
+    /**
+     * Encodes the tunnel to a target. The outer source address is left unset, so the data path takes it from the route.
+     */
     public static int of(DirectReturn directReturn, IpAddress target) {
         return directReturn.isTunnel()
                 ? directReturn.guePort() << PORT_SHIFT | Addresses.number(target.family()) << FAMILY_SHIFT

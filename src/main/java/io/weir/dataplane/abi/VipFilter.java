@@ -26,8 +26,8 @@ public final class VipFilter {
     }
 
     /**
-     * Makes the filter match a listener's VIP, or every address if the listener has no VIP. A cleared bit means a
-     * match.
+     * Makes the filter match a listener's VIP, or every address if the listener has no VIP. The bitmap is inverted: an
+     * address matches if its bit is 0.
      */
     public void add(Optional<IpAddress> listener) {
         if (listener.isEmpty()) {

@@ -42,7 +42,7 @@ public final class Attachments {
     private final AttachmentStatus status;
     private final Map<String, Request> requests = new HashMap<>();
 
-    /** A request to attach to an interface, with the NIC's properties at the time of the request. */
+    /** A request to attach to an interface. The NIC's properties are saved with it, to detect when they change. */
     private record Request(Image.Hook hook, Nic nic) {}
 
     /** The properties of a NIC that decide whether its driver accepts XDP. {@code members} are a bond's NICs. */
@@ -130,8 +130,8 @@ public final class Attachments {
             replaceXdp(name, hook, onReplaced);
             replaceTc(name, hook, TcDirection.INGRESS, onReplaced);
         });
-        // Replace the egress programs last. They handle only the packets that the ingress programs have left
-        // untranslated.
+        // Replace the egress programs last, because they are only a fallback for packets that the ingress programs have
+        // left untranslated.
         hooks.forEach((name, hook) -> replaceTc(name, hook, TcDirection.EGRESS, onReplaced));
     }
 
@@ -231,7 +231,8 @@ public final class Attachments {
     }
 
     /**
-     * Reattaches XDP to NICs whose settings have changed. Drivers check settings such as the MTU only at attach time.
+     * Reattaches XDP to NICs whose settings, such as the MTU, have changed. This makes the driver check whether XDP
+     * works with the new settings, which it does only at attach time.
      */
     public void reattachChangedInterfaces(Consumer<String> beforeDetach) {
         followRenames();

@@ -57,7 +57,7 @@ public final class Detach {
     /** Stops refreshing the ARP and NDP entries of next hops, unless another Weir instance is on this host. */
     private static void releaseNextHops(HostRecord record, List<String> messages) {
         // All Weir instances share the neighbour entries, so only the last instance releases them. Another instance may
-        // have no running daemon to restore them.
+        // be forwarding with its daemon stopped, and could then not recreate the entries.
         int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;
         if (released > 0) {
             messages.add(

@@ -26,9 +26,9 @@ public final class PacketDelayLoop {
 
     public enum Use {
         /**
-         * A queue for packets that cannot be forwarded yet, such as a fragment that overtook the first one. Packets are
-         * retried 20,000 times per second, a trade-off between delay and CPU load. See {@code
-         * bpf/output/fragment_queue.h}. Each retry costs about 2 µs of CPU time.
+         * A queue for packets that cannot be forwarded yet, such as a fragment that arrives before its datagram's first
+         * fragment. Packets are retried 20,000 times per second, a trade-off between delay and CPU load (about 2 µs per
+         * retry). See {@code bpf/output/fragment_queue.h}.
          */
         FRAGMENTS(
                 DelayInterfaces.FRAGMENTS,

@@ -55,9 +55,9 @@ public final class TcHook {
                 .anyMatch(index -> filter(index, TcDirection.INGRESS).query().isPresent());
     }
 
-    /** Returns the interfaces that may have one of Weir's TC filters. */
+    /** Returns the interfaces to search for Weir's TC filters. */
     Set<String> filterInterfaces() {
-        // TC filters are not pinned in bpffs, so the pins cannot tell which interfaces have one. Return all of Weir's
+        // Unlike TCX links, TC filters have no pins in bpffs that show where they are attached. So return all of Weir's
         // interfaces.
         return kind == Kind.FILTER ? owned.existing().keySet() : Set.of();
     }

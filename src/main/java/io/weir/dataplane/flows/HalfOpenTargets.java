@@ -95,8 +95,8 @@ public final class HalfOpenTargets {
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);
         boolean hasHeader = stored.hasMode(FlowAbi.MODE_PROXY_V1 | FlowAbi.MODE_PROXY_V2);
-        // A failover during a PROXY protocol handshake can leave the flow half open for hours. HEADER_TIMEOUT keeps a
-        // drain from waiting that long.
+        // A failover during a PROXY protocol handshake can leave the flow half open for hours. So a drain stops waiting
+        // for such a flow once it has been idle for HEADER_TIMEOUT.
         return (stored.state() == FlowState.PER_DATAGRAM && idle > jiffies.of(REPLY_TIMEOUT))
                 || (stored.state() == FlowState.SYN_RECEIVED && hasHeader && idle > jiffies.of(HEADER_TIMEOUT));
     }

@@ -25,13 +25,16 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * The session persistence table in the kernel. A write from Java can overwrite a concurrent one from BPF. The loss is
- * temporary, because BPF periodically refreshes the entries of all open flows.
+ * The session persistence table in the kernel. A write from Java can overwrite a concurrent one from BPF. BPF's value
+ * is lost only temporarily, because BPF periodically refreshes the entries of all open flows.
  *
  * @param clock the current time in jiffies
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
-    /** New entries from peers are backdated by this much, or they would look like local changes and be sent back. */
+    /**
+     * Recently changed entries are sent to peers. A new entry from a peer has its change time backdated by this much,
+     * so that the entry is not sent back.
+     */
     private static final int BACKDATE_JIFFIES = 1 << 24;
 
     @Override

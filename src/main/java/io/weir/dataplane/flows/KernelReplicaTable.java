@@ -142,7 +142,7 @@ public final class KernelReplicaTable implements Replicas {
         Optional<Integer> owner = owners.findId(from);
         Optional<Integer> newOwner = owners.assignId(to);
         if (owner.isEmpty() || newOwner.isEmpty()) {
-            return; // a peer is missing from the owner map; the next full sync will reassign the flows
+            return; // one of the two peers has no owner ID; the next full sync will reassign the flows
         }
         commands.runAll(flows, (flow, command) -> {
             codec.write(command, FlowCommandAbi.ORDER_TURN, owner.get(), flow, sources);

@@ -94,11 +94,11 @@ public final class OwnFlowTable implements OwnFlows {
         }
     }
 
-    /** All confirmed flows are replicated, except UDP flows that have timed out. */
+    /** All flows that are past their handshake are replicated, except UDP flows that have timed out. */
     private static boolean isSentToPeers(StoredFlow stored) {
         FlowState state = stored.state();
-        // Peers regard a timed-out (SILENT) UDP flow as closed. If the flow becomes active again, it is replicated as a
-        // new flow.
+        // Skip a timed-out (SILENT) UDP flow, because peers regard it as closed. If the flow becomes active again, it
+        // is replicated as a new flow.
         return state.isConfirmed() && (state != FlowState.SILENT || stored.protocol() != Protocol.UDP.number());
     }
 

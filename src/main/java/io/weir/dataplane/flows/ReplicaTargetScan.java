@@ -31,8 +31,8 @@ public final class ReplicaTargetScan implements AutoCloseable {
     private final TargetTable targets;
 
     /**
-     * The targets that had no replicated flows in the last scan. Storing the used targets instead could take unlimited
-     * memory, because peers may use targets that are not configured here.
+     * The configured targets that had no replicated flows in the last scan. The opposite set, the targets with flows,
+     * could grow without limit, because peers may use targets that are not configured here.
      */
     private Optional<Set<Endpoint>> unusedTargets = Optional.empty();
 

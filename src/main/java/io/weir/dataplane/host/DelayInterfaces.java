@@ -16,7 +16,7 @@ public enum DelayInterfaces {
      */
     ROUTES(4);
 
-    /** The label for these interfaces in Weir's undo log. */
+    /** The label for these veth pairs in the file where Weir records its changes to the host. */
     static final String KIND = "waiting-line";
 
     /** The veth's queue limit. Weir queues at most 32 MiB (512 fragments of 64 KiB); this is doubled for safety. */

@@ -72,7 +72,7 @@ public record HostLinks(
                 // 0 means that the VLAN's parent interface is in another network namespace.
                 .filter(lower -> lower != 0)
                 .collect(Collectors.toSet());
-        // Find the interfaces that carry a VLAN (directly, or as part of a bond or bridge) and strip its tags.
+        // Find the interfaces that strip VLAN tags and that carry a VLAN, directly or as part of a bond or bridge.
         Set<Integer> tagStripping = all.stream()
                 .filter(link -> tagged.contains(link.index()) || tagged.contains(link.master()))
                 .filter(stripsTags)
@@ -156,8 +156,8 @@ public record HostLinks(
     }
 
     static boolean acceptsRedirects(String driver, boolean runsNative) {
-        // REDIRECT_DRIVERS omits veth. A veth accepts redirects only if its other end has XDP or GRO, and Weir cannot
-        // check that.
+        // REDIRECT_DRIVERS deliberately omits veth. A veth accepts redirects only if its other end runs an XDP program
+        // or has GRO enabled, which Weir cannot check.
         return driver.equals(TUN) || (runsNative && REDIRECT_DRIVERS.contains(driver));
     }
 }

@@ -53,8 +53,8 @@ public final class NextHopNeighbours {
                     refresh(table, hop, entry);
                 }
             }
-            // The first call also releases entries left by an earlier process, unless another Weir instance on this
-            // host may need them.
+            // Release the neighbour entries that are no longer needed. The first call includes entries left by an
+            // earlier process, unless another Weir instance on this host may need them.
             for (NextHop hop : isFirstCall && record.others().isEmpty() ? present.keySet() : managed) {
                 if (!needed.contains(hop) && isOurs(present.get(hop))) {
                     release(table, hop);

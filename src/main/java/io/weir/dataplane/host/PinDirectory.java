@@ -144,7 +144,9 @@ public record PinDirectory(Path root) {
         return LinkName.parse(name(pin)).isPresent() || name(pin).equals(FILTER_MARKER);
     }
 
-    /** Treats every file as a pinned map, because other Weir versions may use other map names. */
+    /**
+     * Treats anything but a directory as a pinned map. Names are not checked, because they vary between Weir versions.
+     */
     private static boolean isMap(Path pin) {
         return !Files.isDirectory(pin);
     }

@@ -74,12 +74,12 @@ public final class StackedDevices {
     }
 
     /**
-     * Whether this is one of keepalived's macvlans. Only these stacked devices may get {@code route_localnet}. On
-     * others, packets for 127.0.0.0/8 could bypass Weir's filter.
+     * Whether this is one of keepalived's macvlans. Weir enables {@code route_localnet} on no other stacked device,
+     * because forged packets for 127.0.0.0/8 could reach such a device without passing Weir's BPF filter.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
-        // keepalived's macvlans are in private mode, so other macvlans cannot send to them directly and bypass Weir's
-        // filter.
+        // keepalived's macvlans are safe because they are in private mode. In that mode, they accept no packets
+        // directly from other macvlans. Such packets would bypass Weir's filter.
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);
     }
 

@@ -75,8 +75,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
             if (forwards && record.others().stream().noneMatch(other -> other.has(KIND, ALL_IPV6))) {
                 return enableWhileLocked(List.of(interfacePath));
             }
-            // Linux also requires conf/all/forwarding. Writing that sysctl overwrites every interface's setting, so
-            // record the original values first.
+            // Linux forwards IPv6 only if conf/all/forwarding is on too. Writing that sysctl overwrites every
+            // interface's setting, so record the original values first.
             record.add(forwards ? inherited() : readIpv6Forwarding());
             return enableWhileLocked(List.of(ALL_IPV6, interfacePath));
         });
@@ -93,7 +93,7 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
         }
     }
 
-    /** Returns the original IPv6 sysctl values that other Weir instances on this host have recorded. */
+    /** Returns the values that IPv6 sysctls had before other Weir instances on this host changed them. */
     private List<HostRecord.Entry> inherited() {
         return record.others().stream()
                 .flatMap(other -> other.entries(KIND).stream())
@@ -123,8 +123,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
 
     /** Lets this host connect to its own VIPs. */
     public void acceptLocal() {
-        // accept_local admits redirected packets with a local source address. route_localnet allows replies to
-        // 127.0.0.0/8.
+        // Weir redirects packets with a local source address to lo, and accept_local admits them there. route_localnet
+        // allows replies to 127.0.0.0/8.
         enable(List.of("ipv4/conf/" + LOOPBACK + "/accept_local", "ipv4/conf/" + LOOPBACK + LOCALNET));
     }
 
@@ -281,7 +281,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     static DataplaneException accessError(Path root, String path, IOException cause) {
-        // Java reports EROFS as a plain FileSystemException. Its subclasses stand for other errors, such as ENOENT.
+        // Detect a read-only file system (EROFS). Java reports it as a plain FileSystemException, and uses subclasses
+        // for other errors such as ENOENT.
         boolean mayBeReadOnly = cause.getClass() == FileSystemException.class && root.equals(PROC_ROOT);
         String advice = mayBeReadOnly ? "; in a container, add --volume " + PROC_ROOT + ":" + MOUNTED_ROOT : "";
         return new DataplaneException(

@@ -59,7 +59,8 @@ final class AccessLists {
     /**
      * Deletes the unused access lists.
      *
-     * @param isComplete whether {@code writtenIds} covers every list in the BPF map; if not, the map is always scanned
+     * @param isComplete whether {@code writtenIds} covers every list in the BPF map. If not, the map must be scanned to
+     *     find the other lists
      */
     void retain(Set<Long> used, boolean isComplete) {
         if (writtenIds.retainAll(used) || !isComplete) {

@@ -53,7 +53,7 @@ public final class ConfigTables implements AutoCloseable {
     /**
      * Prepares the maps at startup. Only the process that owns the maps may call this.
      *
-     * @param addFlows adds the VIPs of all existing flows to the given filter
+     * @param addFlows called if the {@link VipFilter} is rebuilt, to add the VIPs of all existing flows to it
      */
     public void initialize(Consumer<VipFilter> addFlows) {
         guards.initialize(targets.read());

@@ -16,8 +16,8 @@ import java.util.function.IntPredicate;
 final class ConnectionTable {
 
     /**
-     * Deleting stale counters can take tens of milliseconds, so one cleanup covers up to this many removed proxies and
-     * targets.
+     * Deleting stale counters can take tens of milliseconds, so it is not done after every removal of a proxy or
+     * target. Up to this many removals share one cleanup.
      */
     private static final int REMOVALS_PER_CLEANUP = 256;
 
@@ -27,8 +27,8 @@ final class ConnectionTable {
     private final TargetTable targets;
 
     /**
-     * The number of removals since the last cleanup. Starts at 1 so that the first cleanup is not skipped: a previous
-     * process may have left stale counters.
+     * The number of targets and listeners removed since the last cleanup. Starts at 1 so that the first cleanup is not
+     * skipped: a previous process may have left stale counters.
      */
     private int removals = 1;
 

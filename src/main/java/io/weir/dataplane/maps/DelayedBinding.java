@@ -40,7 +40,10 @@ public final class DelayedBinding {
         return refusal;
     }
 
-    /** Sets the veth interface that the SNI timers use, or 0 for none. See {@code bpf/sni/tick.h}. */
+    /**
+     * Sets the veth interface on which a looping packet acts as the clock for SNI timeouts; 0 for none. See {@code
+     * bpf/sni/tick.h}.
+     */
     public static void writeTickInterface(BpfObjects objects, int interfaceIndex) {
         BpfMap map = objects.map(MapShape.HELLO_STATE);
         MemorySegment state = map.get(0);

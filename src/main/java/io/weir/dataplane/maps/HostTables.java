@@ -103,8 +103,8 @@ public final class HostTables {
     }
 
     /**
-     * Gives the data path this host's MAC addresses. If two interfaces hash to the same cache slot, the one that runs
-     * XDP wins.
+     * Writes this host's MAC addresses to a BPF map, and to a small cache of that map. If two interfaces hash to the
+     * same cache slot, the interface that runs XDP gets the slot.
      */
     private void writeLocalMacs(HostLinks host, Set<String> withXdp) {
         long[] slots = new long[NodeAbi.Settings.LOCAL_MACS.count()];
@@ -132,7 +132,7 @@ public final class HostTables {
         maps.map(MapShape.OWN_ADDRESSES).replaceKeys(addresses, Addresses::ownAddress);
     }
 
-    /** For each VIP, stores the MAC addresses of its remote servers. See {@code bpf/endpoint.h}. Thread-safe. */
+    /** Stores the MAC addresses of each VIP's DSR servers on other hosts. See {@code bpf/endpoint.h}. Thread-safe. */
     public static void writeServerMacs(BpfMaps maps, Map<IpAddress, List<byte[]>> macs) {
         List<MemorySegment> entries = new ArrayList<>();
         macs.forEach((vip, servers) -> servers.forEach(mac -> {

@@ -13,10 +13,15 @@ import java.util.stream.IntStream;
  */
 final class MemberLists implements AutoCloseable {
 
-    /** A target list has room for one entry per 16 slots of its Maglev table. */
+    /**
+     * Each Maglev table has a list of its targets. The list has room for one entry per this many slots of the table.
+     */
     private static final int SLOTS_PER_ENTRY = 16;
 
-    /** From this size on, a Maglev table gets a list of its targets. Smaller tables are quick enough to scan. */
+    /**
+     * A Maglev table with at least this many slots gets a separate list of its targets. In a smaller table, scanning
+     * the slots finds the targets quickly enough.
+     */
     private static final int MIN_SLOTS = 4 * SLOTS_PER_ENTRY;
 
     /** Stored in place of the target count if the targets do not fit into the list. */
@@ -65,7 +70,10 @@ final class MemberLists implements AutoCloseable {
         return list;
     }
 
-    /** Fills {@link #counts}, and returns the targets that have a slot, in ascending order. */
+    /**
+     * Counts each target's Maglev slots in {@link #counts}. Returns the targets with at least one slot, in ascending
+     * order.
+     */
     private int[] countSlots(int[] slots) {
         int[] targets = new int[Math.min(slots.length, counts.length)];
         int found = 0;

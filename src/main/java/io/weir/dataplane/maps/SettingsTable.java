@@ -61,8 +61,8 @@ public final class SettingsTable implements AutoCloseable {
      */
     public void initialize(Jiffies jiffies, Sizes sizes, int buckets) {
         write(Settings.HZ, jiffies.hz());
-        // Apply the configured flow limit only if the flow table has the configured size, or has no limit yet.
-        // Otherwise keep the previous limit, because the new one is meant for a table of a different size.
+        // An existing flow table may not have the configured size. The configured flow limit would not suit such a
+        // table, so keep the table's previous limit if it has one.
         if (buckets == sizes.buckets() || maxFlows() == 0) {
             writeHighWatermark(sizes.highWatermark());
             write(Settings.MAX_FLOWS, sizes.maxConnections());

@@ -43,7 +43,7 @@ final class SniTable {
         return found;
     }
 
-    /** Call this when a listener is removed. Stale counters are deleted later, in one batch. */
+    /** Call this when a listener is removed. The counters of removed proxies are then deleted later, in one batch. */
     void scheduleCleanup() {
         mayHaveOrphans = true;
     }

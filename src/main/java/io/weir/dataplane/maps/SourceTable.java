@@ -69,7 +69,10 @@ public final class SourceTable {
         return Addresses.find(value, NodeAbi.OwnAddress.ADDRESS, NodeAbi.OwnAddress.FAMILY);
     }
 
-    /** Returns the address's number, assigning one if necessary. Throws DataplaneException if none is free. */
+    /**
+     * Returns the address's index in the BPF map of NAT source addresses, adding the address if necessary. Throws
+     * DataplaneException if the map is full.
+     */
     public synchronized int number(IpAddress address) {
         Integer number = numbers.get(address);
         if (number == null) {

@@ -58,10 +58,10 @@ final class FlowRecordReader implements OldFlowReader {
         return isCurrentLayout(record) || SECOND_RELEASE.matcher(fields).matches();
     }
 
-    /** Whether the layout matches the current one. It may lack the newer field {@code probes}. */
+    /** Whether the given layout equals the current flow record layout, with or without the field {@code probes}. */
     private static boolean isCurrentLayout(Layout record) {
         List<Field> thirdRelease = new ArrayList<>(FlowAbi.Flow.LAYOUT.fields());
-        // Weir's third release lacks this field. That is harmless, because an upgrade never reads the field.
+        // Weir's third release lacks the field "probes". That is harmless, because an upgrade never reads the field.
         thirdRelease.removeIf(field -> field.name().equals("probes"));
         return record.equals(FlowAbi.Flow.LAYOUT) || record.fields().equals(thirdRelease);
     }

@@ -46,7 +46,8 @@ public record LoadedPrograms(
         record.open();
         pins.sets().removeStale();
         if (pins.sets().isInterrupted()) {
-            // Finish the interrupted migration first, and only then resize the maps.
+            // An earlier process stopped while migrating to new BPF maps. Finish that migration before resizing the
+            // maps.
             LoadedPrograms finished = load(settings, false, record, options);
             if (mapsToReplace(finished.objects().maps(), Sizes.of(settings)).isEmpty()) {
                 return finished;

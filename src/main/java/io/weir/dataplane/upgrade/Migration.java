@@ -175,7 +175,7 @@ final class Migration {
     }
 
     /**
-     * Takes ownership of the flows that this node forwarded during the upgrade.
+     * Marks flows as this node's own in the new table, if the node took them over from a peer during the upgrade.
      *
      * @param since the start of the upgrade, in jiffies
      */
@@ -186,7 +186,8 @@ final class Migration {
                     FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_CLAIM);
                 },
                 (_, _) -> {});
-        // If this node took a flow over from a peer during the upgrade, the new table may still name the peer as owner.
+        // Claim the flows that were active during the upgrade. This node may have just taken them over from a peer,
+        // which the new table would still name as their owner.
         flows.forEach(flow -> {
             if (flow.state() == FlowState.ESTABLISHED && isAtOrAfter(flow.lastSeen(), since)) {
                 batch.add(flow);
@@ -243,14 +244,14 @@ final class Migration {
     }
 
     /**
-     * Closes the flows that expired in the old table after they were copied. Call {@link #copyChangedFlows} on all
-     * migrations first.
+     * Closes the flows that expired in the old table after they were copied.
      *
+     * @param migrations one migration for each old set of maps. Call {@link #copyChangedFlows} on all of them first
      * @param switchTime when the switch to the new programs began, in jiffies
      */
     void closeEnded(List<Migration> migrations, long switchTime) {
-        // The code below closes flows that are missing from the old table. Skip it if the new table was already in use
-        // (hasCopiedMaps is false), because some live flows were then never in the old table.
+        // The code below assumes that a flow has ended if the old table lacks it. That is wrong if the new table was in
+        // use before this migration (hasCopiedMaps is false), because the flow may have started in the new table.
         if (!hasCopiedMaps || isExpiryPaused) {
             return;
         }

@@ -27,8 +27,8 @@ import java.util.function.ObjIntConsumer;
 final class PairedEntryReader implements OldFlowReader {
 
     /**
-     * If a flow's client was active within this time, the time of the last reply is not read. This saves one map lookup
-     * per busy flow.
+     * If a flow's client was active within this time, the flow is clearly not idle, so the time of its last reply is
+     * not read. This saves one map lookup per busy flow.
      */
     private static final long BUSY_SECONDS = 10;
 
@@ -180,7 +180,7 @@ final class PairedEntryReader implements OldFlowReader {
                     0,
                     (int) number(values.field("proxy"), entry),
                     values.field("target").getInt(entry),
-                    // In the old format, a reply entry reuses its "proxy" field for the ACK number's low bytes.
+                    // The ACK number's low bytes. The old flow table stores them in the reply entry's "proxy" field.
                     hasReply ? number(values.field("proxy"), value) : 0,
                     0,
                     (int) (replySeen - seen) > 0 ? replySeen : seen,

@@ -46,7 +46,7 @@ record StructCopy(List<Range> ranges) {
         return new StructCopy(ranges);
     }
 
-    /** Whether a plain byte copy still works after a field changed size, for example from u16 to u32. */
+    /** Whether copying a field's bytes preserves its value after a change of size, for example from u16 to u32. */
     private static boolean isResized(Btf.Field old, Field field) {
         return old.struct().isEmpty()
                 && old.count() == 1

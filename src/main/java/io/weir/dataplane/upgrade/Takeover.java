@@ -62,8 +62,8 @@ import java.util.stream.Stream;
 public final class Takeover implements AutoCloseable {
 
     /**
-     * The search for flows created during an upgrade reaches this far back before its start, because the BPF clock can
-     * lag.
+     * An upgrade ends by copying the flows that were created while it ran. The BPF clock can lag, so it also copies
+     * flows that are up to this much older.
      */
     private static final int OVERLAP_SECONDS = 2;
 
@@ -248,8 +248,8 @@ public final class Takeover implements AutoCloseable {
                 return table.jiffies();
             }
         }
-        // Start the expiry timer, which we need to measure HZ. Until HZ is known, assume its highest value, so that no
-        // flow expires early.
+        // To measure HZ, we need the current jiffies, which the expiry timer records. Start that timer with the highest
+        // possible HZ, so that no flow expires early.
         settings.writeTimeouts(Settings.Timeouts.DEFAULT, Jiffies.FASTEST);
         objects.startExpiry();
         Jiffies measured = Jiffies.calibrate(now(), System.nanoTime());
@@ -285,8 +285,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Purges deleted and timed-out flows before the table shrinks. They are freed early only when the table is nearly
-     * full, so we briefly pretend that it is.
+     * Purges deleted and timed-out flows before the table shrinks. The expiry timer keeps such flows while the table
+     * has room, so we briefly pretend that the table is nearly full.
      */
     private static void evictSilentFlows(MapSets.Opened source, int limit) {
         Counters counters = new Counters(source::map);

@@ -21,7 +21,7 @@ import java.util.Set;
  * Why a target gets less traffic than configured. It may be excluded entirely, or get a reduced share while it
  * recovers.
  *
- * @param keepsUdpFlows whether existing UDP clients stay during a drain
+ * @param keepsUdpFlows whether existing UDP flows stay on the target during a drain
  */
 public record Adjustment(
         List<Exclusion> exclusions,

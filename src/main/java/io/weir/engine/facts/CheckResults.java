@@ -47,9 +47,9 @@ public record CheckResults(
     HealthStatus health(ProxyTarget target, long now) {
         Report report = reports.get(target);
         HealthStatus localResult = local.get(target);
-        // Two kinds of health report override this node's own check result: a status broadcast by an operator, and a
-        // peer's failed check that this node has not repeated yet. Other reports count only if this node does not check
-        // the target.
+        // A status broadcast by an operator overrides this node's own check result. So does a failure reported by a
+        // peer, until this node has checked the target again. Other reports count only if this node does not check the
+        // target.
         if (report != null
                 && (report.fact.manual() || report.awaitsCheck || localResult == null && report.peer.isPresent())) {
             Status status = report.fact.healthy() ? Status.HEALTHY : Status.UNHEALTHY;

@@ -52,8 +52,8 @@ final class ConfigValidation {
     }
 
     /**
-     * An API caller may specify an access list by file name. For security we never open that file. We copy the list
-     * from a running proxy instead.
+     * An API caller may specify an access list by file name. For security we never open that file. Instead, we copy the
+     * list from a running proxy that already uses the file.
      */
     static Proxy withListFiles(Proxy proxy, State state) {
         Proxy result = proxy;

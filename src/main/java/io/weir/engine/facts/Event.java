@@ -65,10 +65,10 @@ public sealed interface Event {
 
     record ReplaceSniRoute(String proxy, SniRoute route) implements Command {}
 
-    /** The host name must be normalized as in {@link SniRoute}. */
+    /** The caller must normalize the host name with {@link SniRoute#normalised}. */
     record RemoveSniRoute(String proxy, String hostname) implements Command {}
 
-    /** The host name must be normalized as in {@link SniRoute}. */
+    /** The caller must normalize the host name with {@link SniRoute#normalised}. */
     record ReplaceSniTargets(String proxy, String hostname, Group group) implements Command {}
 
     /** Manually attaches or detaches interfaces. This overrides the configuration until the operator reverses it. */

@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 /**
  * Implements {@code :failback false}: traffic stays on the backup after the primary recovers.
  *
- * <p>This is done by draining the failed primary, because drains are persistent and cluster-wide. The drain can be lost
- * if service discovery removes the primary. Nodes that run older Weir versions also understand drains.
+ * <p>This is done by draining the failed primary, because drains are persistent, cluster-wide, and understood by older
+ * Weir versions. One limitation is that the drain can be lost if service discovery removes the primary.
  */
 public final class Failovers {
     private final State state;
@@ -65,8 +65,8 @@ public final class Failovers {
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
         status.groups().forEach(targets -> classify(proxy.name(), groups.next(), targets, needed, replaced));
-        // A target is drained when a backup replaces it. The drain applies to all groups of the proxy, so keep it even
-        // if another group needs the target.
+        // A target is drained when a backup replaces it. A drain cannot be limited to one group of the proxy, so the
+        // target stays drained even if another group needs it.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::endDrain);
         replaced.stream().filter(this::isConfirmedDown).forEach(this::startDrain);
     }

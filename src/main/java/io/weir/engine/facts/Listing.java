@@ -31,7 +31,10 @@ public record Listing(List<Member> members, Set<Endpoint> former) {
      */
     public record Member(Endpoint endpoint, int weight, int tier, Optional<String> host) {
 
-        /** Copies {@code source} with a new weight: this member's weight times {@code source.weight()} / 100. */
+        /**
+         * Converts this discovered server to a target. {@code source} is the configured SRV or file entry, whose weight
+         * scales the server's weight as a percentage.
+         */
         public Target asTarget(Target source) {
             long scaled = Math.ceilDiv((long) weight * source.weight(), 100);
             return new Target(source.destination(), (int) Math.min(scaled, Target.MAX_WEIGHT), source.healthCheck());

@@ -27,7 +27,7 @@ final class PeerFold {
                 case HEALTH -> HealthFold.withoutReports(next, now);
                 case CIRCUIT -> withoutPeerCircuits(next, update.self());
                 case DRAIN -> withoutPeerDrains(next, update.self(), now);
-                // Nothing to do here: HealthTrust.stopSharing() removes the health overrides that came from peers.
+                // The peers' health overrides are removed elsewhere, by HealthTrust.stopSharing().
                 case FORCED -> next;
             };
         }

@@ -33,7 +33,7 @@ public final class StateFold {
         return fold(state, event, Map.of(), now);
     }
 
-    /** Applies an event. {@code connections} has this node's count per target, which is needed to start a drain. */
+    /** Applies an event. {@code connections} is this node's connection count per target, needed to start a drain. */
     public static State fold(State state, Event event, Map<ProxyTarget, Long> connections, long now) {
         return switch (event) {
             case Event.Apply apply -> applyConfig(state, apply.desired());

@@ -44,7 +44,8 @@ public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes>
 
     @Override
     public boolean equals(Object other) {
-        // The id is a checksum of the entries. Comparing only the id saves reading them back from the kernel.
+        // Compare only the id, which is a checksum of the entries. That way, the entries need not be read from the BPF
+        // map.
         return other instanceof AccessList list && id == list.id;
     }
 

@@ -186,9 +186,9 @@ public record Image(
     /**
      * The global settings of the data path.
      *
-     * @param ranges a bitmap of the listeners' port ranges, 1,024 ports per bit
+     * @param ranges one bit per block of 1,024 ports; set if a listener's port range overlaps the block
      * @param guarded the interfaces that block direct access to targets
-     * @param maxConnections the limits by target index
+     * @param maxConnections each target's connection limit, by target index
      * @param retiring the interfaces waiting to be detached, with their former proxies
      */
     public record Parameters(

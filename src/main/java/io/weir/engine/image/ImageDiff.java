@@ -18,7 +18,7 @@ import java.util.function.Predicate;
  * Lists the writes needed to update the BPF maps.
  *
  * <p>Packets keep flowing during the update, so order matters. For example, a target is added before the group that
- * uses it. Likewise, a /24 route is added before an overlapping /8, which would otherwise get its clients.
+ * uses it. Likewise, a /24 route is added before an overlapping /8, so that clients in the /24 never take the /8 route.
  */
 public final class ImageDiff {
 

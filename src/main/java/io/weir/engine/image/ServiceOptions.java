@@ -41,7 +41,7 @@ public record ServiceOptions(
 
     /**
      * The default timeout for a TLS ClientHello. It leaves the client time to retransmit the ClientHello twice. If the
-     * server speaks first, as in SMTP, each connection is delayed by the whole timeout.
+     * server speaks first, as in SMTP, no ClientHello arrives, so each connection is delayed by the whole timeout.
      */
     private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(3);
 

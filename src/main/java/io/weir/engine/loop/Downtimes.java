@@ -53,8 +53,8 @@ final class Downtimes {
         }
         boolean mayHaveRemovals =
                 before.desired().orElse(null) != after.desired().orElse(null) || before.observed() != after.observed();
-        // Drop the downtimes of removed targets. The condition only avoids needless calls to unconfigured(), which is
-        // slow.
+        // Drop the downtimes of removed targets. unconfigured() is slow, so call it only if a target may have been
+        // removed.
         if (mayHaveRemovals && !conditions.health().keySet().containsAll(periods.keySet())) {
             after.unconfigured(periods.keySet()).forEach(periods::remove);
         }

@@ -59,8 +59,8 @@ public final class Engine implements AutoCloseable {
     /**
      * Queues a command. The future completes when the change is installed.
      *
-     * <p>A {@link RefusedException} means that nothing changed. After a {@link DataplaneException}, the engine keeps
-     * retrying.
+     * <p>If the future fails with a {@link RefusedException}, nothing has changed. If it fails with a {@link
+     * DataplaneException}, the engine keeps trying to update the data path.
      */
     public CompletableFuture<Snapshot> submit(Command command) {
         return mailbox.put(command);

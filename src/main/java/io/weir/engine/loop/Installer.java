@@ -46,8 +46,8 @@ final class Installer {
     }
 
     /**
-     * Checks that the kernel supports SNI routing before a change enables it. Skipped at startup, so that the other
-     * proxies can still start.
+     * Checks that the kernel supports SNI routing before a change enables it. The check is skipped at startup, where a
+     * failure would also keep the proxies without SNI routes from starting.
      */
     void requireSniSupport(State before, State after) {
         Set<String> newSniProxies = sniProxies(after);
@@ -89,7 +89,8 @@ final class Installer {
                     hooks.put(name, hook);
                 }
             } else if (write instanceof Write.Detach(String name)) {
-                // If any interface has failed, detach from no more, because a rollback would need them.
+                // After a failure on any interface, skip the remaining detaches. The change may be rolled back, and the
+                // old configuration needs those interfaces.
                 if (newFailures.isEmpty() && tryHook(write, name, now, newFailures)) {
                     hooks.remove(name);
                 }

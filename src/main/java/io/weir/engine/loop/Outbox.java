@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Sends this node's health results, circuit changes and drains to its peers. The engine's thread calls the methods
- * after each iteration, so they must not block. Changes from peers arrive as {@link ClusterUpdate} events.
+ * Sends this node's health results, circuit changes and drains to its peers. The methods run in the engine's event
+ * loop, so they must not block. Changes from peers arrive as {@link ClusterUpdate} events.
  */
 public interface Outbox {
 

@@ -88,8 +88,8 @@ final class PeerUpdates {
         boolean wasHeld = old instanceof Circuit.Open open && open.held();
         if (after.circuit(target) instanceof Circuit.Open open) {
             boolean isNew = !(old instanceof Circuit.Open oldOpen) || oldOpen.since() != open.since();
-            // Don't make peers open their circuits because of a fault on this host. The same goes for a failed health
-            // check, which each peer verifies itself.
+            // Do not tell peers about a circuit that opened because of a fault on this host or a failed health check.
+            // The fault does not affect them, and they verify the target's health themselves.
             boolean isLocal = after.checks().localFaults().contains(target) || failedChecks.contains(target);
             if (open.held() ? isNew || !wasHeld : isNew && !isLocal) {
                 decisions.add(new Decision.Opened(target, open.held(), open.why()));

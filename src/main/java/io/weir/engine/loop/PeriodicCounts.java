@@ -102,8 +102,8 @@ final class PeriodicCounts {
     }
 
     /**
-     * Counts each target's open connections. Connections with an unknown proxy id count too, because they may date from
-     * before a listener change gave their proxy a new id.
+     * Counts each target's open connections. When a listener changes, its proxy gets a new id, but open connections
+     * keep the old id. So connections with an unknown proxy id count too.
      */
     private Map<ProxyTarget, Long> connections(Collection<ProxyTarget> targets, Ids ids) {
         if (targets.isEmpty()) {
@@ -143,7 +143,10 @@ final class PeriodicCounts {
         return new Event.CountersRead(totals, samples, remaining);
     }
 
-    /** Returns the counters' increase. Returns NONE if they were reset because a new target reused the index. */
+    /**
+     * Returns the increase of a target's counters. Returns NONE if the counters were reset, which happens when they are
+     * reused for a new target.
+     */
     private static Sample increase(Tally before, Tally after) {
         if (after.syns() < before.syns() || after.handshakes() < before.handshakes()) {
             return Sample.NONE;

@@ -189,7 +189,7 @@ final class Reconciliation {
         if (isReady() && (factsChanged || retryAt() <= now || retiring || !commands.isEmpty() || !idle.isEmpty())) {
             for (List<PendingCommand> batch : Mailbox.batches(commands)) {
                 reconcile(batch, idle, now);
-                idle = Set.of(); // the set of idle targets may be outdated after a batch of commands
+                idle = Set.of(); // the commands may have put idle targets back in use
             }
         }
     }
@@ -306,11 +306,14 @@ final class Reconciliation {
         state = next;
     }
 
-    /** Combines the interface errors into one exception, ignoring interfaces that were added only for replies. */
+    /**
+     * Combines the errors from attaching to interfaces into one exception. Skips interfaces that only receive the
+     * targets' replies, because attaching to those is optional.
+     */
     private Optional<DataplaneException> commandFailure(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()
-                // Ignore errors on an interface that was added only for replies, because the egress hook can translate
-                // those replies instead.
+                // Ignore a failure to attach to an interface that only receives the targets' replies. The egress hook
+                // can still translate those replies when they leave this host.
                 .filter(error -> !plan.orElseThrow().hooks().isOnlyForReplies(state, error.getKey()))
                 .map(Map.Entry::getValue)
                 .reduce((first, second) -> first + "; " + second)

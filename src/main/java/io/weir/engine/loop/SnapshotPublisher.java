@@ -102,8 +102,8 @@ final class SnapshotPublisher {
     }
 
     /**
-     * Whether service discovery has removed the target. Peers then stop reporting its failures, which must not be
-     * mistaken for a recovery.
+     * Whether service discovery has removed the target. Peers stop reporting failures for a removed target, so it could
+     * wrongly appear to have recovered.
      */
     private static boolean isRemoved(ProxyTarget target, Snapshot snapshot, State state) {
         return state.observed().sources().values().stream()
@@ -121,7 +121,8 @@ final class SnapshotPublisher {
             if (notice instanceof HealthNotice(var target, var status, String _)) {
                 HealthStatus health =
                         Objects.requireNonNull(after.conditions().health().get(target));
-                // Skip removed targets. Peers stop reporting their failures, which would look like a recovery.
+                // Skip removed targets. Peers stop reporting a removed target as failed, so it would wrongly appear to
+                // have recovered.
                 if (!isRemoved(target, after, state)) {
                     notices.tell(new HealthNotice(target, status, state.checks().errorText(target, health)));
                 }

@@ -41,10 +41,10 @@ final class GroupNumbers {
     private final Map<Integer, Set<@Nullable GroupKind>> successors = new TreeMap<>();
 
     /**
-     * Starts from the previous numbering. After a restart, a group keeps its number only if the caller calls {@link
-     * #claim} for it again.
+     * Starts from the numbers that the target groups had before. After a restart, a group keeps its number only if
+     * {@link #claim} is called for it again.
      *
-     * @param inMaps numbers that must not be reused yet
+     * @param inMaps numbers that are still in the BPF maps, and so must not be reused yet
      */
     GroupNumbers(Ids.Groups before, Set<Integer> inMaps, boolean isRecovered, TableNumbers tables, long now) {
         this.inMaps = inMaps;
@@ -108,8 +108,8 @@ final class GroupNumbers {
     }
 
     /**
-     * Numbers the new groups and frees the unused ones. Returns the keys to delete. Call this after all calls to {@link
-     * #claim} and {@link #release}.
+     * Assigns ids to new groups, and frees the ids of unused groups. Returns the unused groups' keys, to be deleted
+     * from the BPF map. Call this after all calls to {@link #claim} and {@link #release}.
      */
     Set<GroupKey> assignIds() {
         Set<GroupKey> freedKeys = slices(unused).keySet();

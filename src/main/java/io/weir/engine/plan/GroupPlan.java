@@ -180,8 +180,8 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableSpec v
     }
 
     /**
-     * Whether existing clients may stay on a target that is out of rotation. For example, a sticky FTP client must
-     * still be able to open data connections to a drained server.
+     * Whether existing clients may stay on a target that is out of rotation. For example, with session persistence, an
+     * FTP client must still be able to open data connections to its drained server.
      */
     private static boolean keepsClients(Address address, WeightInputs inputs) {
         List<Exclusion> exclusions = address.member().candidate().exclusions();

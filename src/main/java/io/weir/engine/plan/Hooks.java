@@ -46,7 +46,8 @@ public record Hooks(Set<String> replies) {
         Settings.XdpMode mode = state.settings().xdpMode();
         Map<String, Hook> hooks = new HashMap<>();
         for (String name : purposes(state).keySet()) {
-            // Use TC mode on loopback, which has no native XDP and whose packets have partial checksums.
+            // If loopback is needed for replies or local clients, attach to it in TC mode. It has no native XDP, and
+            // its packets have partial checksums.
             boolean needsTc = name.equals(LOOPBACK)
                     && (isOnlyForReplies(state, name)
                             || state.proxies().stream().anyMatch(proxy -> proxy.option(ProxyOption.LOCAL_CLIENTS)));
@@ -79,18 +80,19 @@ public record Hooks(Set<String> replies) {
     /**
      * Returns the interfaces on which the targets' replies arrive.
      *
-     * <p>Limitation: open connections are not considered. Turning off {@code :cross-family} can remove lo from the
-     * result, which hangs open connections to targets on this host.
+     * <p>Limitation: open connections are not considered. With {@code :cross-family}, replies from targets on this host
+     * arrive on lo. Turning that option off can remove lo from the result, and open connections to those targets then
+     * hang.
      */
     private List<String> replyInterfaces(State state) {
         Set<String> names = new HashSet<>(replies);
         boolean sharesFlows = state.settings().control().cluster().sharesFlows();
-        // Weir needs lo only for source NAT flows to a target on this host. Such flows come from translation between
-        // IPv4 and IPv6, or are taken over from a peer.
+        // Replies on lo need translating only if a target on this host is reached with source NAT. That happens if the
+        // flow is translated between IPv4 and IPv6, or was taken over from a peer.
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // A target with a loopback address needs a hook on lo only for translation between IPv4 and IPv6.
+        // If a target has a loopback address, attach to lo, but only if a proxy translates between IPv4 and IPv6.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }

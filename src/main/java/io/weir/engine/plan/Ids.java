@@ -126,7 +126,7 @@ public record Ids(
     /**
      * The port of a current or removed listener.
      *
-     * @param bits see {@link PortBits}
+     * @param bits the port's protocols, as {@link PortBits}
      * @param targets the indices of the targets that may have flows from this port
      * @param idleSince when the listener was removed, or {@link #IN_USE}
      */

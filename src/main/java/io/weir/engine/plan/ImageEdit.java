@@ -74,7 +74,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
     Map<ServiceKey, Service> services(Settings settings) {
         var edit = SharedMap.copyOf(base.services()).edit();
-        // Remove only the keys that are not added again, because every change copies a part of the map.
+        // Avoid removing a key and then adding it again. The map is copy-on-write, so each change copies a part of it.
         Set<ServiceKey> removed = new HashSet<>();
         parts.removed.proxies().forEach(part -> removed.addAll(part.listeners()));
         for (ProxyPart part : parts.added.proxies()) {

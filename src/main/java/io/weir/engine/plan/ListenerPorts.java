@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Maintains the bitmap of listener ports. A removed listener's ports stay set until its targets have no flows. */
+/**
+ * Maintains the bitmap of listener ports. To keep open connections working, a removed listener's ports stay set until
+ * its targets have no flows.
+ */
 final class ListenerPorts {
 
     private static final int PORTS = 65_536;
@@ -121,8 +124,8 @@ final class ListenerPorts {
         int[] bits = new int[PORTS + 1];
         image.ports().forEach((port, flags) -> bits[port] = (flags & PortBits.LISTENER) == 0 ? 0 : flags);
         for (int first = 1; first < PORTS; first++) {
-            // The BPF map lists only single ports, so ranges must be guessed. The bit mask ranges() shows which blocks
-            // of 1,024 ports overlapped a range.
+            // The BPF map lists only single ports, so rebuild the port ranges by merging consecutive ports with equal
+            // flags. Merge only in blocks of 1,024 ports that the bit mask ranges() marks as having a range.
             boolean inRange = (image.parameters().ranges() >>> first / PORTS_PER_BLOCK & 1) != 0;
             int last = first;
             while (inRange && bits[first] != 0 && bits[last + 1] == bits[first]) {

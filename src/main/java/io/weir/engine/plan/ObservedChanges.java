@@ -107,7 +107,10 @@ public record ObservedChanges(
                         || proxy.sniRoutes().stream().anyMatch(route -> usesChanged(route.group())));
     }
 
-    /** Whether an interface change affects the proxy's listener. A listener with a VIP is never affected. */
+    /**
+     * Whether an interface change affects the proxy's listener. Only listeners without a VIP are affected, because they
+     * match packets by interface.
+     */
     private boolean affectsListener(Proxy proxy) {
         Listen listen = proxy.listen();
         return listen.address().isEmpty()

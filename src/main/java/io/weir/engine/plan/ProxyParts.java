@@ -54,7 +54,10 @@ final class ProxyParts {
     final Changes removed = new Changes(new ArrayList<>(), new ArrayList<>());
     final List<GroupPart> removedGroups = new ArrayList<>();
 
-    /** Maps listener ports to target indices. Covers only new and changed groups. */
+    /**
+     * For each listener port range, the indices of the targets that serve it. Covers only new and changed target
+     * groups.
+     */
     final Map<PortRange, Set<Integer>> claimed = new HashMap<>();
 
     record Changes(List<ProxyPart> proxies, List<RoutePart<?>> routes) {

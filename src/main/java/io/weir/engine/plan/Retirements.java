@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 
 /**
  * Keeps Weir attached to interfaces that have no listeners left, until their connections end. Flows do not record their
- * interface, so Weir guesses it from their proxy and age.
+ * interface. So Weir waits for each flow whose proxy listened on the interface, unless the flow started after the last
+ * listener was removed.
  *
  * @param listeners the proxies that have listened on each interface
  * @param since when each interface lost its last listener
@@ -26,17 +27,17 @@ public record Retirements(
         Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited, long startedAt) {
 
     /**
-     * A safety margin for comparing flow start times, which are accurate only to the second. The margin also covers the
-     * time that removing a listener takes.
+     * A safety margin for deciding whether a flow started before a listener was removed. Start times are accurate only
+     * to the second, and the removal itself takes time.
      */
     private static final long MARGIN_MS = 2_000;
 
-    /** Restores the list of draining interfaces after a restart. Their timers start again at {@code now}. */
+    /** Restores the list of draining interfaces after a restart, as if each had begun draining at {@code now}. */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
         Map<Integer, Long> since = new HashMap<>();
-        // The BPF maps do not store when an interface began draining, so restart its timer. At worst, Weir detaches
-        // from the interface late.
+        // Weir stays attached to an interface for a while after its last listener is removed. The BPF maps do not store
+        // when that wait began, so restart it. At worst, Weir detaches late.
         retiring.keySet().forEach(index -> since.put(index, now));
         Set<Integer> inherited = new HashSet<>();
         image.hooks().values().forEach(hook -> inherited.add(hook.interfaceIndex()));
@@ -45,6 +46,8 @@ public record Retirements(
     }
 
     /**
+     * Works out which interfaces without listeners must stay attached for their remaining connections.
+     *
      * @param proxies maps each proxy's name to its id
      * @param desired the interfaces that Weir must be attached to now
      */
@@ -109,8 +112,8 @@ public record Retirements(
     }
 
     /**
-     * Returns the hooks of the interfaces that Weir is waiting to detach from. An interface keeps its current XDP mode
-     * if switching to the configured mode could fail.
+     * Returns the XDP mode for each interface that Weir is waiting to detach from. This is the configured mode, unless
+     * switching to it could fail. In that case the interface keeps its current mode.
      */
     Map<String, Hook> hooks(State state, Image installed) {
         XdpMode configured = state.settings().xdpMode();

@@ -18,16 +18,16 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Applies the temporary weights of {@code weir rebalance} to the lookup tables. If Weir is killed, these weights remain
- * until it restarts.
+ * Applies the temporary weights of {@code weir rebalance} to the lookup tables. If the Weir process is killed, the data
+ * path keeps using these weights until Weir restarts.
  */
 public final class SteeredTables {
 
     private SteeredTables() {}
 
     /**
-     * Returns the targets' effective weights: one map, or two if IPv4 and IPv6 differ. Not for groups with session
-     * persistence.
+     * Returns the targets' effective weights: one map, or two if the weights differ for IPv4 and IPv6 clients. The
+     * group must not use session persistence.
      */
     public static List<Map<Endpoint, Integer>> weights(Group group, Proxy proxy, State state) {
         GroupPlan plan = GroupPlan.of(group, proxy, WeightInputs.of(proxy, state.settings()), false, state);

@@ -40,8 +40,8 @@ final class TableNumbers {
     final Set<Slice> touched = new HashSet<>();
 
     /**
-     * @param inMaps the tables currently in the BPF maps
-     * @param isRecovered true after a restart, to free any leftover tables
+     * @param inMaps the Maglev tables currently in the BPF maps
+     * @param isRecovered whether Weir has just restarted. If so, unused tables of the previous process are freed
      */
     TableNumbers(Ids.Tables before, Collection<Slice> inMaps, boolean isRecovered, TargetNumbers indices, long now) {
         this.indices = indices;
@@ -89,7 +89,7 @@ final class TableNumbers {
                 return identical == null ? allocate(new Slice(offset.getAsInt(), size), slots) : identical;
             }
         }
-        // Out of space. Look for an existing table that we can share.
+        // There is no room for another Maglev table. Look for an identical one to share.
         for (int size : spec.sizes()) {
             if (bySlots.get(buildSlots(spec, size)) instanceof Slice identical) {
                 return identical;

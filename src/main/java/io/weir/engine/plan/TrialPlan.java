@@ -33,7 +33,8 @@ public final class TrialPlan {
     }
 
     /**
-     * Like {@link #capacityError}, but counts each host name as one target. Checks nothing if there are no host names.
+     * Returns an error if the configuration does not fit into the BPF maps, assuming that each host name resolves to
+     * one address. Returns empty if there are no host names, because {@link #capacityError} covers that case.
      */
     public static Optional<String> errorWithNames(Desired desired) {
         Map<String, List<IpAddress>> names = new HashMap<>();

@@ -19,8 +19,8 @@ public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age,
     public record Key(int group, Cidr client) {}
 
     /**
-     * Merges two entries for one client, keeping the newer one. The result gets the longer TTL if both have the same
-     * server address, or if the newer one has no server.
+     * Merges two entries for one client, keeping the newer one. The result gets the longer of the two TTLs, unless the
+     * newer entry assigns the client to a different server address.
      */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry newer = other.age.compareTo(age) < 0 ? other : this;

@@ -14,14 +14,18 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Replicates the session persistence table. Each peer gets the whole table when it connects, and then periodic updates.
- * Between updates, peers learn a new client's target from flow replication.
+ * Replicates the session persistence table, which maps clients to targets. Each peer gets the whole table when it
+ * connects, and then periodic updates. Between updates, a peer learns a new client's target from that client's
+ * replicated flows.
  */
 public final class PersistenceExchange {
     /** The maximum number of frames per peer and round. The limit leaves room for flow replication on the same link. */
     private static final int FRAMES_PER_ROUND = 16;
 
-    /** Consecutive updates overlap by this much, so that coarse timestamps cannot cause a missed change. */
+    /**
+     * An update holds the changes since the previous update. It reaches back this much further, so that coarse
+     * timestamps cannot cause a missed change.
+     */
     private static final long OVERLAP_MS = 20;
 
     private final PersistenceTable table;

@@ -30,8 +30,8 @@ public final class BpfObject implements AutoCloseable {
     private static final int LOG_SIZE = 64;
 
     /**
-     * The largest verifier log that Linux 5.1 accepts. A smaller buffer could cut off the error message. The message
-     * comes last, and kernels before 6.4 drop the end of a log that does not fit.
+     * The size of the verifier's log buffer: the largest that even old kernels (Linux 5.1) accept. A smaller buffer
+     * could lose the error message at the end of the log, because kernels before 6.4 cut off a log that does not fit.
      */
     private static final int LOG_BYTES = (1 << 24) - 1;
 

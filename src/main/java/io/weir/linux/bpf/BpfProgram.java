@@ -43,7 +43,7 @@ public final class BpfProgram extends BpfHandle {
     /** Runs this TC program once with BPF_PROG_TEST_RUN on a dummy packet, and returns the program's return value. */
     public int run() {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment options = arena.allocate(OPTIONS_BYTES, 8); // off the heap, to save two copies per run
+            MemorySegment options = arena.allocate(OPTIONS_BYTES, 8); // native memory, so the call need not copy it
             options.set(JAVA_LONG, 0, OPTIONS_BYTES);
             options.set(ADDRESS, DATA_IN, arena.allocate(PACKET_BYTES, 8));
             options.set(JAVA_INT, DATA_SIZE_IN, PACKET_BYTES);

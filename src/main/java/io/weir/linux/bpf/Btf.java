@@ -26,7 +26,7 @@ public final class Btf {
 
     private final List<BtfType> types;
 
-    /** Maps a name to its struct or enum. In C, a struct and an enum cannot have the same name. */
+    /** The structs and enums by name. One map is enough, because in C they share a namespace. */
     private final Map<String, BtfType> byName = new HashMap<>();
 
     private Btf(List<BtfType> types) {

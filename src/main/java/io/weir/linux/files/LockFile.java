@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 /**
  * A file lock that keeps other Weir processes out.
  *
- * <p>Older versions lock a different file, so we lock both. Any user can take a read lock on the old file, which would
- * block an exclusive lock. So our lock on that file is a shared one.
+ * <p>Older Weir versions lock a different file, so we lock that file too. A shared lock on it is enough to keep them
+ * out. We avoid an exclusive lock there, because any user could block it by taking a read lock.
  */
 public final class LockFile {
 
@@ -103,8 +103,8 @@ public final class LockFile {
     }
 
     /**
-     * Finds the pid of the lock's holder in /proc/locks. Ignores untrusted users' processes, because they could fake a
-     * match.
+     * Finds the pid of the lock's holder in /proc/locks. Ignores untrusted users' processes, because they could pose as
+     * the holder.
      */
     private static Optional<Long> holder(Stream<String> locks, String inode, long position) {
         // Example line: "1: POSIX ADVISORY WRITE 4711 00:1a:123 99 99". The last four fields are the pid, device:inode,
@@ -115,7 +115,8 @@ public final class LockFile {
                         && fields[5].endsWith(inode)
                         && fields[6].equals(String.valueOf(position)))
                 .map(fields -> Long.valueOf(fields[4]))
-                // Any user could fake a match, by locking a file with the same inode number on another device.
+                // The device is not compared, so any user could pose as the lock's holder by locking a file with the
+                // same inode number elsewhere.
                 .filter(Trust::isTrustedProcess)
                 .findFirst();
     }

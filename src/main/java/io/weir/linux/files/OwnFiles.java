@@ -129,7 +129,10 @@ public final class OwnFiles {
         return lines.stream().map(line -> line + "\n").collect(Collectors.joining());
     }
 
-    /** Atomically replaces a file or symlink. Outside /run/weir, the file's permissions are never widened. */
+    /**
+     * Atomically replaces a file or symlink. The new file gets {@code permissions}. Outside /run/weir, it gets only
+     * those permissions that the old file also had.
+     */
     public static void replace(Path path, String text, String permissions) throws IOException {
         Path file = createParent(path);
         write(file.resolveSibling(file.getFileName() + ".new"), file, text, permissions);
@@ -138,8 +141,8 @@ public final class OwnFiles {
     /**
      * Atomically replaces a file by writing a temporary file and renaming it.
      *
-     * @param temporary the temporary file. It must be on the same file system, in a directory that no other process
-     *     scans
+     * @param temporary the temporary file. It must be on the same file system, in a directory where no other process
+     *     would mistake it for a finished file
      */
     public static void replaceVia(Path temporary, Path path, List<String> lines, String permissions)
             throws IOException {

@@ -46,7 +46,7 @@ public final class SafePath {
             Path name = remaining.pop();
             if (name.toString().equals("..")) {
                 current = Optional.ofNullable(current.getParent()).orElse(current);
-                isShared = true; // to be safe, assume that other users can write to ".."
+                isShared = true; // to be safe, assume that other users can write to the parent directory
             } else if (!name.toString().isEmpty() && !name.toString().equals(".")) {
                 Path next = current.resolve(name);
                 Optional<Entry> entry = Entry.of(next);
@@ -88,7 +88,8 @@ public final class SafePath {
     }
 
     private void requireSafe(Entry entry) throws IOException {
-        // A regular file in a private directory may have any owner, because logrotate may chown it.
+        // A regular file may have any owner, because logrotate may chown it. This holds only if untrusted users cannot
+        // write to its directory.
         if (!entry.isFile() || isShared) {
             requireOwner(entry, trust);
         }

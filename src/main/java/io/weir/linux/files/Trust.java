@@ -15,7 +15,10 @@ import java.util.stream.Stream;
  */
 public record Trust(int uid, Set<Integer> users, Set<Integer> groups) {
 
-    /** Group ids below this value are system groups. Weir trusts them, because they own directories like /var/log. */
+    /**
+     * Group ids below this value are system groups. Weir has to trust them in order to use directories like /var/log,
+     * which such groups own.
+     */
     private static final int FIRST_LOGIN_GROUP = 1000;
 
     /** The group "users" is not trusted, because on some distributions it contains all login users. */

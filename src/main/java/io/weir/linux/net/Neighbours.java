@@ -98,7 +98,10 @@ public final class Neighbours implements AutoCloseable {
                         : OptionalInt.empty());
     }
 
-    /** Starts ARP or NDP resolution. Also clears the neighbour entry's permanent, managed and learned flags. */
+    /**
+     * Starts ARP or NDP resolution. As a side effect, the kernel clears the neighbour entry's permanent, managed and
+     * learned flags.
+     */
     public void resolve(int interfaceIndex, byte[] address) {
         socket.change("probing a neighbour", RTM_NEWNEIGH, NLM_F_CREATE, entry(interfaceIndex, address, 0, NTF_USE, 0));
     }

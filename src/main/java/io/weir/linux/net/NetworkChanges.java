@@ -32,7 +32,10 @@ public final class NetworkChanges implements AutoCloseable {
     /** The netlink multicast groups for addresses, links, routes, neighbours and forwarding settings (NETCONF). */
     public static final int ALL = ADDRESSES | LINKS_AND_ROUTES | 0x4 | 1 << 23 | 1 << 24;
 
-    /** The size at which the MAC address cache is cleared. Clearing only causes redundant change notifications. */
+    /**
+     * The size at which the MAC address cache is cleared. Clearing is harmless: at worst, an unchanged MAC address is
+     * reported as changed.
+     */
     private static final int MAX_NEIGHBOURS = 65536;
 
     private final Descriptor socket = NetlinkSocket.open(NetlinkSocket.NETLINK_ROUTE);
@@ -72,7 +75,7 @@ public final class NetworkChanges implements AutoCloseable {
         poll.cancel();
     }
 
-    /** Closes the socket. The waiting thread must call this method after its last call to {@link #await}. */
+    /** Closes the socket. The thread that calls {@link #await} must call this method when it is done. */
     public void release() {
         poll.release();
     }

@@ -39,8 +39,8 @@ public record RateLimitedVeth(int txIfindex, int rxIfindex) {
     private static final int LINKLAYER_ETHERNET = 1;
 
     /**
-     * The TBF qdisc can only limit bytes per second. To limit packets instead, we make it count every packet as about
-     * 60 kB.
+     * The TBF qdisc can only limit bytes per second. We make it add this overhead to each packet's size. All packets
+     * then count about the same, so the byte limit acts as a packet limit.
      */
     private static final int OVERHEAD_BYTES = 60_000;
 

@@ -10,11 +10,11 @@ import java.util.stream.Stream;
 
 /**
  * Routes full NAT replies back to this node, using BGP. Each node announces host routes for its NAT addresses, plus the
- * whole NAT network. If a node fails, the network route leads its replies to the other nodes.
+ * whole NAT network. If a node fails, replies to its addresses follow the network route to the other nodes.
  *
- * <p>After such a failover, PROXY protocol connections to a local target can stall. The target still replies to the
- * failed node's NAT address, so the replies take a detour through the router. They return on an unexpected interface,
- * so Weir's TCP state tracking ignores them as possibly forged.
+ * <p>After such a failover, PROXY protocol connections to a target on this host can stall. The target still replies to
+ * the failed node's NAT address, so the replies take a detour through the router. They return on an unexpected
+ * interface, so Weir's TCP state tracking ignores them as possibly forged.
  */
 public final class SourcePrefixes {
 

@@ -89,8 +89,8 @@ public final class ConnectionResets {
         if (!resetProxies.isEmpty()) {
             countActive(key -> resetProxies.contains(key.proxy()) && !healthy.contains(key), failed);
         }
-        // Reset the connections of targets that have just failed. Repeat if a failed target gains connections while it
-        // is out of service, as happens when this node takes over a peer's flows.
+        // Reset the connections of targets that have just failed. Do so again if such a target gains connections while
+        // it is out of service. That happens when this node takes over a peer's flows.
         Set<Place> due = new HashSet<>();
         failed.forEach((key, count) -> {
             Long previous = countsAtLastScan.get(key);

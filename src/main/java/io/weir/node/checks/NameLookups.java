@@ -59,7 +59,7 @@ final class NameLookups implements AutoCloseable {
     }
 
     /**
-     * Resolves the names of the first configuration, and waits for the results.
+     * Resolves the configuration's host names at startup, and waits for the results.
      *
      * @param optionalHosts host names that may stay unresolved at this start, even if they are normally required
      * @throws RefusedException if neither DNS nor the cache file has an address for a required name
@@ -161,8 +161,8 @@ final class NameLookups implements AutoCloseable {
     }
 
     /**
-     * Returns the addresses of a host name. For a "srv:" or "file:" name, runs service discovery instead and returns an
-     * empty list.
+     * Returns the addresses of a host name. For a "srv:" or "file:" name, runs service discovery and returns an empty
+     * list, because discovery reports its targets to the engine itself.
      */
     List<IpAddress> resolve(String host) {
         if (TargetSource.parse(host).isPresent()) {

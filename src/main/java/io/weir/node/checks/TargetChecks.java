@@ -85,7 +85,7 @@ final class TargetChecks implements AutoCloseable {
         Map<ProxyTarget, Probe> probes = hasSameChecks(snapshot, settings)
                 ? configured
                 : probes(snapshot.proxies(), settings, engine.state().observed());
-        probes = probes.equals(configured) ? configured : probes; // reuse the old map to speed up later equals()
+        probes = probes.equals(configured) ? configured : probes; // equals() is faster on the same instance
         Set<ProxyTarget> absent = new HashSet<>(recent);
         if (!absent.isEmpty() && !settings.control().health().enabled()) {
             Set<String> checked =
@@ -105,7 +105,8 @@ final class TargetChecks implements AutoCloseable {
             updateConfigured(probes, absent, snapshot.proxies());
         }
         lastSnapshot = snapshot;
-        // Resend the results that the engine no longer has, e.g. after a target was removed and added again.
+        // The engine forgets a target's health if, for example, the target is removed and added again. Report those
+        // health check results to it again.
         prober.reportAgain(localProbes.keySet().stream()
                 .filter(target -> results.status(target) == HealthTrack.Status.UNKNOWN)
                 .collect(Collectors.toSet()));

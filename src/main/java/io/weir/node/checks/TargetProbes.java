@@ -139,14 +139,17 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         });
     }
 
-    /** Reports the health checks now and after each change, so that the cluster can divide them among its nodes. */
+    /**
+     * Passes the targets' health check settings to the listener, now and after each change. The cluster uses them to
+     * divide the checks among its nodes.
+     */
     public void onChecksChange(Consumer<Map<ProxyTarget, HealthCheck>> listener) {
         checks.setListener(listener);
     }
 
     /**
      * Stops checking these targets on this node, because peers check them. The targets keep their status. If a later
-     * call omits a target, this node resumes its checks immediately.
+     * call omits a target, this node immediately starts checking that target again.
      */
     @Override
     public void setRemoteCheckers(Map<ProxyTarget, Set<NodeId>> targets) {

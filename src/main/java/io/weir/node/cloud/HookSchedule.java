@@ -76,7 +76,8 @@ final class HookSchedule {
             long pause = nextPause();
             dueAt = now + (verifiesSoon ? FIRST_PAUSE_MS : pause);
         } else if (error.isPresent()) {
-            // 'status' checks that the addresses are on this host, so it is expected to fail until 'take' succeeds.
+            // The hook's 'status' command fails until its 'take' command has moved the addresses to this host. So
+            // report the error only after a successful 'take'.
             if (takeAttempts > 0 && !hasTakeFailed) {
                 failure = Optional.of("'status' fails after a successful 'take' (" + error.get() + ")");
             }

@@ -42,7 +42,7 @@ public final class Discovery implements AutoCloseable {
     /** The polling interval. Noticing a changed file can take two intervals; see {@link PolledFile}. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-    /** How long a poll waits for results. Late results go to a later poll. */
+    /** How long a poll waits for SRV lookups and file reads. A later poll picks up any late results. */
     private static final Duration POLL_WAIT = Duration.ofMillis(50);
 
     /** The timeout for each of the two steps of {@link #load}: reading the sources, and resolving host names. */
@@ -95,7 +95,10 @@ public final class Discovery implements AutoCloseable {
         this.names = new NameWatch(_ -> {}, resolver, Optional.empty());
     }
 
-    /** Uses platform threads, because a blocked read would pin a carrier thread. Idle threads exit by themselves. */
+    /**
+     * Returns an executor for reading target files. It uses platform threads, because a blocked file read would pin a
+     * virtual thread's carrier. Idle threads exit by themselves.
+     */
     public static Executor fileReader() {
         return Executors.newCachedThreadPool(
                 Thread.ofPlatform().name("weir-target-file").daemon().factory());
@@ -117,7 +120,7 @@ public final class Discovery implements AutoCloseable {
         configure(desired);
         Set<String> sources = configured.sources().keySet();
         if (sources.isEmpty()) {
-            file.write(Map.of()); // delete stale lists, so that a later configuration cannot use them
+            file.write(Map.of()); // delete the saved target lists, or a later configuration could use outdated ones
             return Map.of();
         }
         return load(sources, file.read());

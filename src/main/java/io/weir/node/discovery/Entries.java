@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Converts the content of a file or of a DNS answer to the members of a {@link Listing}. */
+/** Converts the content of a target file or of a DNS answer to a list of targets; see {@link Listing}. */
 final class Entries {
 
     private static final Comparator<Member> ORDER = Comparator.comparingInt(Member::tier)
@@ -53,8 +53,8 @@ final class Entries {
                     samePriority.stream().mapToInt(Service::weight).max().orElse(0);
             boolean hasZero = samePriority.stream().anyMatch(service -> service.weight() == 0);
             for (Service service : samePriority) {
-                // SRV answers can omit A or AAAA records. If a type that we saw before is missing, resolve the host
-                // name ourselves.
+                // SRV answers can omit A or AAAA records. If the answer lacks an address family that this host name had
+                // before, resolve the name ourselves.
                 boolean hasAllFamilies = families(service.addresses())
                         .containsAll(families(previousAddresses.getOrDefault(service.host(), List.of())));
                 List<IpAddress> addresses = hasAllFamilies ? service.addresses() : List.of();

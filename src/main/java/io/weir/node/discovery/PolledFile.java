@@ -37,8 +37,8 @@ final class PolledFile {
     ReadResult poll(boolean isUrgent, boolean isDue, Supplier<Set<Integer>> knownPorts) {
         Map<String, Object> before = attributesAtPoll;
         attributesAtPoll = attributes();
-        // To avoid reading a half-written file, wait until two polls see the same attributes. A rename is atomic, so a
-        // file that keeps being replaced by renaming needs no wait.
+        // To avoid reading a half-written file, wait until two polls see the same attributes. Stop waiting if a rename
+        // replaces the file in the meantime, because a rename is atomic.
         boolean isStable = isUrgent
                 || attributesAtPoll.equals(before)
                 || !before.equals(attributesAtRead) && !isSameFile(before, attributesAtPoll);

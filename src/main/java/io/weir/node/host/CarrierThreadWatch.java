@@ -29,7 +29,7 @@ public final class CarrierThreadWatch {
 
     private CarrierThreadWatch() {}
 
-    /** Call this before the first virtual thread starts. */
+    /** Starts the watchdog for stalled virtual threads. Call this before the first virtual thread starts. */
     public static void start(Scheduler scheduler) {
         scheduler.loop("carriers", new CarrierThreadWatch()::check);
     }

@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
  * <p>The client is probed with a SYN-ACK, which NATs and firewalls take for a retransmission and let through. They
  * would drop a plain ACK with a wrong sequence number.
  *
- * <p>The target is normally probed with an ACK, because a SYN could open a new connection that lacks a PROXY header. A
- * SYN is used only when Weir is aborting the connection anyway.
+ * <p>The target is probed with a SYN if Weir is aborting the connection, and otherwise with an ACK. A SYN is normally
+ * avoided because it could open a new connection that lacks a PROXY header.
  */
 public final class EndpointProbes {
     private static final Logger LOG = LoggerFactory.getLogger(EndpointProbes.class);

@@ -139,8 +139,8 @@ public record FilterChecks(Optional<Firewall> firewall, List<IfAddress> addresse
     }
 
     /**
-     * Returns advice if the firewall would drop a target's replies. Requests bypass conntrack, so replies never count
-     * as "established".
+     * Returns advice if the firewall would drop a target's replies. The data path forwards requests without conntrack
+     * seeing them, so the firewall never regards the replies as "established".
      */
     private Optional<String> droppedReplies(Listen listen, String via, String oif, Endpoint target) {
         Family family = target.address().family();

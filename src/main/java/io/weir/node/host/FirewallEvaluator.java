@@ -109,8 +109,8 @@ record FirewallEvaluator(Map<String, List<JsonNode>> rules, FirewallPacket packe
             return Optional.empty();
         }
         if (matches == FirewallMatch.MAYBE) {
-            // The rule may or may not match. If it gives the outcome that we want to prove, only a non-match could
-            // disprove that outcome, so continue with the next rule.
+            // The rule may or may not match. If a match gives the expected outcome, continue with the next rule to see
+            // whether a non-match gives it too. Otherwise the outcome is uncertain.
             return outcome == expected ? Optional.empty() : Optional.of(Outcome.UNSURE);
         }
         return Optional.of(outcome);

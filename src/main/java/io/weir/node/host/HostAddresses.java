@@ -114,7 +114,7 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
             return true;
         }
         if (address.isLinkLocal()) {
-            return false; // a link-local address is unique only per link, so another host may have it too
+            return false; // treat the caller as remote, because another host may have the same link-local address
         }
         try (RoutingTable routes = new RoutingTable()) {
             return routes.isLocal(address.bytes());

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 
 /**
  * Expands the configured listeners for this host. A listener with several VIPs is split into one listener per VIP. If a
- * listener names no interfaces, they are chosen from this host's interfaces.
+ * listener names no interfaces, Weir chooses suitable ones on this host.
  */
 public final class HostListeners {
     private HostListeners() {}
@@ -50,8 +50,8 @@ public final class HostListeners {
     }
 
     /**
-     * {@link #expand} splits a proxy into one copy per VIP. This joins the copies again where IPv4/IPv6 translation
-     * needs the VIPs together.
+     * {@link #expand} splits a proxy into one copy per VIP. This method merges the copies again if the proxy translates
+     * between IPv4 and IPv6.
      */
     static Stream<Proxy> mergeCrossFamily(Stream<Proxy> expanded) {
         Map<String, List<Proxy>> byName =
@@ -60,8 +60,8 @@ public final class HostListeners {
             if (parts.stream().noneMatch(Proxy::crossesFamilies)) {
                 return parts.stream();
             }
-            // Merge the parts into one proxy with all VIPs, because an IPv4 VIP can be the NAT source address for
-            // clients of an IPv6 VIP.
+            // The proxy was split into one part per VIP. Merge the parts again, because clients of its IPv6 VIP may
+            // need its IPv4 VIP as their NAT source address.
             List<IpAddress> vips = new ArrayList<>();
             parts.forEach(part -> vips.addAll(part.listen().addresses()));
             Proxy first = parts.getFirst();

@@ -28,8 +28,8 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to check whether Weir must attach to another interface for a new target. The delay is harmless: until
-     * Weir attaches, the egress hook on the client side translates the target's replies.
+     * How often to check whether a new target is behind an interface that Weir is not yet attached to. Attaching late
+     * is harmless: until then, the egress hook on the client side translates the target's replies.
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
@@ -52,7 +52,10 @@ public final class HostWatch implements AutoCloseable {
     private Map<Integer, Endpoint> polledTargets = Map.of();
     private int pollCount;
 
-    /** @param onReport called with the current targets after each report to the engine; must not block */
+    /**
+     * @param onReport called with the current targets whenever their routes have been reported to the engine; must not
+     *     block
+     */
     public HostWatch(Engine engine, HostView host, Consumer<Set<Endpoint>> onReport) {
         this.engine = engine;
         this.host = host;

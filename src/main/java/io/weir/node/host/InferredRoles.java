@@ -37,8 +37,8 @@ public final class InferredRoles implements VipWatch.Inference {
     }
 
     /**
-     * Finds keepalived's configuration file from its command line. Falls back to the default path, as /proc may hide
-     * the process.
+     * Finds keepalived's configuration file by reading the command line of the keepalived process. Falls back to the
+     * default path, as /proc may hide that process.
      */
     private static Optional<KeepalivedFile> findConfig(Path fifo) {
         Stream<Path> configPaths = ProcessHandle.allProcesses()

@@ -44,7 +44,7 @@ public final class NextHopWatch implements AutoCloseable {
         scheduler.loop("next-hops", this::awaitAndScan);
     }
 
-    /** Requests a scan, because targets, links, routes or neighbours have changed. */
+    /** Requests a new check of the next hops, because targets, links, routes or neighbours have changed. */
     public void requestScan(Set<Endpoint> newTargets) {
         targets = newTargets;
         hasTargets = true;

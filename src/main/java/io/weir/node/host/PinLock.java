@@ -54,8 +54,8 @@ public record PinLock(Path path, LockFile.HeldLock lock, boolean isAdopted) impl
     }
 
     /**
-     * Rejects a pin path that an untrusted user owns. Call this before following symlinks in the path, because any user
-     * can create a symlink in a BPF file system.
+     * Rejects a pin path that an untrusted user owns. Any user can create a symlink in a BPF file system, and so could
+     * redirect Weir. Therefore, call this before following symlinks in the path.
      */
     private static void requireTrustedOwner(Path pinPath) {
         try {

@@ -23,8 +23,8 @@ public final class Reachability {
     /** @param socket an unconnected socket, which may be bound to a local address; this method closes it */
     public static Optional<String> connectError(Endpoint target, Socket socket) {
         try (socket) {
-            // Delay the handshake's last ACK and close with an RST, so that servers such as MySQL never see the test
-            // connection.
+            // Delay the handshake's last ACK and close with an RST. The handshake then never completes on the target,
+            // so servers such as MySQL never see the test connection.
             socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
             socket.setSoLinger(true, 0);
             // Include the zone, without which a link-local address is unreachable.

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * A file that tells the VRRP daemon whether this host can take the VIPs. It contains {@code ready}, or {@code
  * not-ready} and a reason.
  *
- * <p>The file is kept on exit, because BPF keeps forwarding.
+ * <p>The file is kept when Weir exits, because the BPF programs can still serve the VIPs.
  */
 public final class ReadyFile implements AutoCloseable {
 
@@ -65,8 +65,8 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     /**
-     * Without an attached data path, any ready file is left over from an earlier run, so delete it. Call this before
-     * attaching.
+     * Deletes the ready file if no data path is attached, because the file is then left over from an earlier run. Call
+     * this before attaching.
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {

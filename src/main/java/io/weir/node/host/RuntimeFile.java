@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 /**
  * The files in {@code /run/weir}. Do not change their names or formats: scripts and older versions read them.
  *
- * <p>Each name is a format string: argument 1 is the pin path's hash, and argument 2 is the escaped pin path. The
- * path's slashes are URL-encoded, which is easy to do in a shell script.
+ * <p>Each name is a format string. Argument 1 is the pin path's hash. Argument 2 is the pin path with URL-encoded
+ * slashes, a form that shell scripts can easily compute.
  */
 public enum RuntimeFile {
     /** Whether this host is ready to take the VIPs. World-readable, as keepalived's scripts may run as any user. */

@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 /**
  * Prevents a packet from being load-balanced twice in direct server return.
  *
- * <p>If the servers also run Weir, they forward packets to each other. The data path recognizes those packets by their
- * source MAC address. This class supplies the addresses.
+ * <p>If the servers also run Weir, a server can receive packets that another server has already balanced. The data path
+ * recognizes those packets by their source MAC. This class gives it the servers' MACs.
  */
 public final class ServerMacs {
 
@@ -27,8 +27,8 @@ public final class ServerMacs {
     private final Consumer<Map<IpAddress, List<byte[]>>> dataplane;
 
     /**
-     * The last known MAC address of each server. Failed servers are kept, because one may recover while the daemon is
-     * stopped and cannot add its MAC to the data path again.
+     * The last known MAC address of each server. Failed servers are kept too. Otherwise, if one recovered while the
+     * daemon is stopped, its MAC would be missing from the data path.
      */
     private final Map<IpAddress, byte[]> knownMacs = new HashMap<>();
 

@@ -175,8 +175,8 @@ record SourceChecks(
     }
 
     /**
-     * If a target runs on this host, the NAT source address must be on this host too. Otherwise replies would bypass
-     * Weir. Warns about each missing address.
+     * Warns about each NAT source address that is used for a target on this host, but is not assigned to this host. The
+     * target's replies to that address would leave the host instead of reaching Weir.
      */
     private Stream<String> repliesLeaveHost() {
         Set<IpAddress.Family> crossed = SourceUses.crossedFamilies(proxy, targets);

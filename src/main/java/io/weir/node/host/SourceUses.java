@@ -120,7 +120,8 @@ public record SourceUses(
         Stream<SourceUse> sameFamily = vips.isEmpty() && route.get().network().isPresent()
                 ? Stream.of(asVip, asHost)
                 : Stream.of(vip.isPresent() ? asVip : asHost);
-        // With IPv4/IPv6 translation, only the first VIP of the target's family can be the NAT source address.
+        // With IPv4/IPv6 translation, take the first VIP of the target's family. That VIP is the NAT source address if
+        // it is in the target's subnet.
         boolean isFirstVip = vips.stream()
                 .filter(address -> address.family() == target.address().family())
                 .limit(1)

@@ -26,7 +26,7 @@ public final class SystemdNotifier implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SystemdNotifier.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** The number of polls between watchdog messages. A status change causes an extra message. */
+    /** A watchdog message is sent after this many {@link #INTERVAL}s, and whenever the status changes. */
     private static final int WATCHDOG_INTERVALS = 10;
 
     private final Consumer<String> blockingSender;
@@ -74,7 +74,7 @@ public final class SystemdNotifier implements AutoCloseable {
         }
     }
 
-    /** Never throws, because the watchdog messages must continue. */
+    /** Never throws, because an exception would end the loop that sends watchdog messages to systemd. */
     private String statusText() {
         try {
             return status.get();

@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Finds VIPs for which no host answers ARP or neighbour discovery. This works without knowing the VRRP master. A VIP
- * that disappears from all hosts is detected within a minute.
+ * Finds VIPs for which no host answers ARP or neighbour discovery. A VIP that disappears from all hosts is detected
+ * within a minute.
  */
 public final class UnansweredAddresses {
 

@@ -47,8 +47,8 @@ public final class VipFile {
             return List.of();
         }
         HostAddresses host = HostAddresses.read();
-        // When choosing each VIP's interface, ignore the host's /32 and /128 addresses. They include the VIPs on the
-        // master, which must write the same file as the backup.
+        // The master and the backup must write the same file, but only the master has the VIPs as /32 or /128
+        // addresses. So ignore such addresses when choosing each VIP's interface.
         host.networks().removeIf(network -> network.equals(Cidr.of(network.address())));
         return floatingIps(desired, nodes.get())
                 .flatMap(address -> host.linkOf(address).stream().map(link -> Cidr.of(address) + " " + link))

@@ -21,7 +21,10 @@ public final class WarmUp {
         }
     }
 
-    /** Call this before creating a logger, or SLF4J may warn that it is not ready. */
+    /**
+     * Waits for the warm-up thread, which also initializes logging. Call this before creating a logger, or SLF4J may
+     * warn that it is still initializing.
+     */
     public void await() {
         if (thread.isAlive()) {
             LoggerFactory.getILoggerFactory(); // initialize logging here while the warm-up thread is busy

@@ -30,7 +30,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
     @Override
     public CompletionStage<List<DrainReport>> start(
             Optional<String> proxy, Endpoint target, Optional<Duration> timeout) {
-        // Use at least 1 ms, because a timeout of 0 is reserved for internal use.
+        // Use at least 1 ms, because a timeout of 0 marks an internal drain that never times out.
         Optional<Duration> clamped = timeout.map(time -> time.toMillis() < 1 ? Duration.ofMillis(1) : time);
         Snapshot initial = commands.executeAndStore(new Event.StartDrain(proxy, target, clamped));
         Map<ProxyTarget, DrainStatus> drains = new HashMap<>();

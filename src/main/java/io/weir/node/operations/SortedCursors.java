@@ -16,8 +16,8 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /**
- * Sorts connection keys off-heap. Add all keys first, then read them with {@link #take}. When full, it keeps only the
- * smallest keys. Not thread-safe.
+ * Sorts connection keys in an off-heap buffer. Add all keys first, then read them with {@link #take}. If the buffer
+ * fills up, only the smallest keys are kept. Not thread-safe.
  */
 final class SortedCursors implements AutoCloseable {
 

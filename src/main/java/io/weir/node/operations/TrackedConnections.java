@@ -27,14 +27,17 @@ import java.util.function.Consumer;
 /**
  * Lists, counts and ends the connections in the flow table.
  *
- * <p>Lists are paged from a snapshot, so they may miss new connections. Snapshots use up to 250 MB off-heap. Scanning
- * the flow table again for every page would be too slow.
+ * <p>Scanning the flow table for every page of a list would be too slow. So the pages come from a snapshot, and may
+ * miss new connections. Snapshots use up to 250 MB off-heap.
  */
 public final class TrackedConnections implements Connections {
 
     private static final int END_BATCH = 1024;
 
-    /** The first scan of the flow table keeps at most this many connection keys in memory. They take up to 42 MB. */
+    /**
+     * When connections are listed, the first scan of the flow table caches at most this many connection keys for later
+     * pages. They take up to 42 MB.
+     */
     private static final int READ_AHEAD = 1 << 20;
 
     private static final int GROWTH_FACTOR = 4;
@@ -130,7 +133,8 @@ public final class TrackedConnections implements Connections {
                 addToCache(new CachedListing(filter, page.next().get(), listing));
                 isCached = true;
             } else {
-                // Discard the cached data for the next page. It comes from an earlier query, and may be outdated.
+                // An earlier query may have left the next page in the cache. Discard that page, because it may be
+                // outdated.
                 page.next().flatMap(next -> take(filter, next)).ifPresent(Listing::close);
             }
             return page;
@@ -221,8 +225,8 @@ public final class TrackedConnections implements Connections {
 
         private SortedCursors scan() {
             close();
-            // Fast path: with no filter, collect every key without decoding its flow. This includes expired flows, so
-            // it needs plenty of room.
+            // Fast path: with no filter, collect every key without decoding its flow. The keys of expired flows then
+            // take up buffer space too, so do this only if the buffer is large.
             boolean keysOnly = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             buffer = Optional.of(sorted);

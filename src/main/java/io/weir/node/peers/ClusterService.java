@@ -286,8 +286,8 @@ public final class ClusterService implements AutoCloseable {
         if (membership.peers().isEmpty()) {
             return Optional.empty();
         }
-        // Check missingConnections() again at the end, because the query for orphans can reveal that a peer is no
-        // longer in sync.
+        // The check for orphans (connections of dead nodes) can reveal that a peer is no longer in sync. So call
+        // missingConnections() again afterwards.
         return missingConnections().or(orphans::blocker).or(this::missingConnections);
     }
 
@@ -307,7 +307,7 @@ public final class ClusterService implements AutoCloseable {
         if (holder.isPresent()) {
             initialSync.extendForOrphans();
         } else {
-            // A peer may have just taken over a dead node's connections, so sync again.
+            // A peer may have just taken over a dead node's connections. Sync again to get copies of them.
             flows.ifPresent(thread -> thread.compareNow().join());
         }
         return holder.map(peer ->
@@ -340,8 +340,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Redivides the NAT source ports when a node joins. Not called when a node fails, because its ports may still be in
-     * use.
+     * Divides the NAT source ports among the live nodes when a node joins. Not called when a node fails, because the
+     * failed node's connections may still use their ports.
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.liveNodes());

@@ -26,8 +26,8 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
             case FlowEvent.Closed closed -> {
                 Duration idle = Duration.ZERO;
                 CloseFlags flags = CloseFlags.NONE;
-                // Weir may have reset this connection for being idle. Include the idle time, so that a peer that still
-                // sees traffic can recognize such a reset and ignore it.
+                // This node may have reset the connection as idle while its traffic went through a peer. Send the idle
+                // time, so that the peer can detect this mistake and keep the connection.
                 if (raw.change() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP) {
                     idle = end.idle();
                     flags = new CloseFlags(CloseFlags.DELETED);

@@ -9,8 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks a node's first synchronization with its peers. The node is not ready until the transfer finishes, or shows no
- * progress for {@link #STALL_TIMEOUT}. A node that is excluded from the cluster waits indefinitely.
+ * Tracks a node's first synchronization with its peers. The node becomes ready when the transfer finishes, or when the
+ * transfer has made no progress for {@link #STALL_TIMEOUT}. The timeout does not apply while the node cannot join
+ * because another node has its name.
  */
 public final class InitialSync {
 
@@ -62,7 +63,10 @@ public final class InitialSync {
         this.progress = progress;
     }
 
-    /** Waits longer for the initial sync, to give the peers time to take over a dead node's connections. */
+    /**
+     * Extends the timeout of the initial sync. The peers need time to take over a dead node's connections before they
+     * can send them to this node.
+     */
     void extendForOrphans() {
         timeout = ORPHAN_TIMEOUT;
     }

@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * An orphan is a connection whose node is gone. It is not replicated until another node takes it over. So a starting
- * node polls its peers until they have taken over all orphans. Not thread-safe.
+ * Makes a starting node wait until its peers have taken over all orphans: connections whose node is gone. Until an
+ * orphan has a new owner, no peer sends it to the starting node. Not thread-safe.
  */
 final class OrphanWait {
 

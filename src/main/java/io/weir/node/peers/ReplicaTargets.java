@@ -23,8 +23,9 @@ import java.util.function.UnaryOperator;
  * Adds the targets of the peers' TCP connections to this node's BPF map. Without its target, a connection would hang
  * after a failover.
  *
- * <p>Some targets cannot be added, for example if the map is nearly full. {@code weir standby} detects this, but the
- * metric {@code lb_unprotected_connections} does not count the affected connections.
+ * <p>Some targets cannot be added, for example if the map is nearly full. The command {@code weir standby} detects such
+ * missing targets before a planned failover. The metric {@code lb_unprotected_connections} does not count their
+ * connections.
  *
  * @param withReplicas selects the targets that peers still use
  */
@@ -33,8 +34,8 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     /**
      * Tells the engine which targets the peers are using.
      *
-     * <p>Skips proxies that reset connections to unhealthy targets. A target that this node has not discovered yet
-     * looks unhealthy, so such a proxy would reset working connections.
+     * <p>Skips proxies with {@code :on-unhealthy :reset}. Such a proxy would treat a target that only the peers know as
+     * unhealthy, and would reset its working connections.
      */
     void onReplicasStored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();

@@ -203,7 +203,8 @@ final class RevisionRunner implements Runner {
         try {
             Desired before = active();
             Desired desired = read(revision, before.settings());
-            // A rollback must work while DNS is down, so check it against the last known addresses, without lookups.
+            // A rollback must work while DNS is down, so validate a rollback with the last known addresses of its host
+            // names.
             Optional<String> refusal = files.history().isRollback(revision.header())
                     ? TrialPlan.capacityError(engine.dryRunWithoutDns(desired))
                     : lookupError(newHosts(before, desired)).or(() -> TrialPlan.capacityError(engine.dryRun(desired)));

@@ -134,7 +134,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 if (head.isEmpty()) {
                     throw refused("the first revision has no predecessor to roll back to: omit --confirm");
                 }
-                read(head.map(Header::id)); // fail early if the rollback target is unreadable
+                read(head.map(Header::id)); // fail early if the revision to roll back to is unreadable
             }
             RevisionRunner.Built built = runner.build(
                     draft.text(), draft.name(), head.map(Header::id).flatMap(replica::read));

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A copy of the access lists on disk. It is a fallback at startup, when no saved cluster configuration contains the
- * lists. That happens if {@code :revisions} is off, or if an older Weir version saved the configuration.
+ * A copy of the access lists on disk, for use at startup. Normally the lists are saved with the cluster configuration.
+ * This copy is needed only if {@code :revisions} is off, or if an older Weir version saved the configuration without
+ * the lists.
  */
 public record StoredClientLists(Path file) {
 

@@ -67,8 +67,10 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs whose traffic should go to another node, keyed by proxy number. If this node is master of any
-     * VRRP instance, routers may rightly send it traffic for off-link VIPs, so those VIPs are omitted.
+     * Returns the VIPs whose traffic should go to another node, keyed by proxy number.
+     *
+     * <p>If this node is master of any VRRP instance, VIPs outside its subnets are omitted. Routers may reach such a
+     * VIP through that instance's address.
      */
     static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =
@@ -106,8 +108,8 @@ public final class BackupTraffic {
         targets.removeAll(shared);
         Map<Integer, Long> packetsNow = new HashMap<>();
         counts.targets(targets).forEach((target, traffic) -> {
-            // If a target runs on this host, its replies pass through here even when another node has the VIP. Do not
-            // count them.
+            // Do not count the replies of a target on this host. They pass through here even if all client traffic goes
+            // to another node.
             long replies = isLocal.test(target) ? 0 : traffic.reverse().packets();
             packetsNow.put(target, traffic.forward().packets() + replies);
         });

@@ -47,7 +47,7 @@ public final class FailingProxies {
     /** How long a failed connection counts toward an alert, from the time when the failure is detected. */
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
 
-    /** Reading BPF counters is slow, so each counter delays the next poll by this much. */
+    /** Reading BPF counters is slow, so the pause between two polls is this duration times the number of counters. */
     private static final Duration PAUSE_PER_COUNTER = Duration.ofNanos(500_000);
 
     private final DataPathCounts counts;
@@ -59,9 +59,9 @@ public final class FailingProxies {
     private Duration pause = Duration.ZERO;
 
     /**
-     * A proxy's alert state.
+     * The state used to decide whether to raise an alert about a proxy's failing connections.
      *
-     * @param opened the number of successful connections
+     * @param opened the proxy's counter of successful connections, as last read
      * @param since only failures after this time count
      * @param reportFrom the earliest time for an alert
      */

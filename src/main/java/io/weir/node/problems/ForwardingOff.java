@@ -44,7 +44,7 @@ public final class ForwardingOff {
 
     /**
      * Returns a reason to fail over if no proxy can work because IP forwarding is off. Returns empty if some proxies
-     * still work, because the peer may have the same problem.
+     * still work. A partial failure does not justify a failover, because the peer may have the same problem.
      */
     public Optional<String> totalFailure() {
         return totalFailure;

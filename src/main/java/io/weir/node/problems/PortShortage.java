@@ -10,7 +10,10 @@ import java.util.Optional;
 /** Detects that new connections are refused for lack of source ports. Not thread-safe. */
 public final class PortShortage {
 
-    /** How long the warning lasts after a refused connection. It must exceed a client's retry interval. */
+    /**
+     * How long the port shortage warning lasts after a refused connection. It must not clear between a client's
+     * retries.
+     */
     private static final long REPORT_FOR_MS = 30_000;
 
     private final DataPathCounts counts;

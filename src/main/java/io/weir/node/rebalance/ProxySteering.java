@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolean isLeastConnections) {
 
     /**
-     * How long {@link #remove} keeps trying to restore the normal weights. Their Maglev table may have to wait 2 s for
-     * free space in a BPF map.
+     * How long {@link #remove} keeps trying to restore the normal weights. Restoring them needs space in a BPF map, and
+     * freed space becomes usable only after 2 s.
      */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
 
@@ -67,7 +67,10 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
         return engine.state().steering().getOrDefault(proxy, Steering.NONE);
     }
 
-    /** Describes how a target's new connections are steered; empty if it has its normal weight. Thread-safe. */
+    /**
+     * Describes whether a rebalance favors or avoids this target; empty if the target has its normal weight.
+     * Thread-safe.
+     */
     Optional<String> describe(GroupName group, Endpoint target) {
         return pools.stream()
                 .filter(pool -> pool.names.contains(group) && pool.weights.containsKey(target))

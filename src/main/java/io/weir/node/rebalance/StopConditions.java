@@ -31,7 +31,8 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
         if (current.isEmpty() || !state.desired().equals(Optional.of(groups.configuration()))) {
             return Optional.of("the configuration has changed");
         }
-        // If all targets fail at once, they stay in use with temporary weights, so hasSameTargets() misses the failure.
+        // If all targets fail at once, Weir keeps using them all, so hasSameTargets() sees no change. temporaryWeight()
+        // detects that case.
         if (!current.get().hasSameTargets(groups)
                 || current.get().temporaryWeight().isPresent()) {
             return Optional.of("a target has failed, or was drained, added or removed");
@@ -42,9 +43,9 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
     }
 
     /**
-     * Returns a reason to stop if clients are being moved to a failing target. Looks at failed connections, because
-     * health checks may be slow or disabled. An unanswered SYN may not count as a failure until {@code
-     * :syn-timeout-sec} has passed.
+     * Returns a reason to stop the rebalance if it moves clients to a failing target. Looks at failed connections,
+     * because health checks may be slow or disabled. Detecting a target that does not answer at all can take up to
+     * {@code :syn-timeout-sec}.
      */
     private Optional<String> newFailure() {
         Map<Place, Endpoint> preferred = new HashMap<>();
@@ -53,7 +54,7 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
                     .filter(member -> pool.preferred.containsKey(member.endpoint))
                     .forEach(member -> preferred.put(new Place(groups.proxyNumber(), member.index), member.endpoint));
         }
-        // With direct server return, Weir sees no replies, so these counters miss failed handshakes.
+        // Limitation: with direct server return, Weir sees no replies, so this check cannot detect failed handshakes.
         return node.counts().failures().stream()
                 .filter(count -> preferred.containsKey(count.place()))
                 .filter(count -> isCausedByTarget(count.failure()) && !failuresAtStart.contains(count))

@@ -87,8 +87,9 @@ final class TargetPool {
                 .filter(i -> steering[i] > 0)
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
-        // Each update rebuilds the Maglev table, so update only if the set of underloaded targets has changed. Until
-        // then the old weights stay correct, because each target's shortfall shrinks in proportion to its weight.
+        // Changing the weights rebuilds the Maglev table, so do it only if the set of underloaded targets has changed.
+        // While the set is the same, the old weights stay correct, because these targets all catch up at the same
+        // relative pace.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

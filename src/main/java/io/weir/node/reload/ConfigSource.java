@@ -20,7 +20,7 @@ import java.util.function.UnaryOperator;
  */
 public record ConfigSource(Path file, boolean statistics, UnaryOperator<Proposal> merger) {
 
-    /** A configuration to load, with an optional custom way to install it. */
+    /** A configuration to load. If {@code installer} is present, a reload calls it to apply the configuration. */
     public record Proposal(ConfigFile file, Desired desired, Optional<Consumer<Desired>> installer) {
 
         /** Throws a {@link ConfigException} if there are errors. Each error's key is a path in the configuration. */

@@ -38,8 +38,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Applies a new configuration to a running node. Reloads are atomic, and run one at a time. The configuration comes
- * from the file or from a caller of the admin API. A reload reverts configuration changes that were made through the
- * API. It keeps runtime state: drains, forced health, forced circuit breakers and detached interfaces.
+ * from the file or from a caller of the admin API.
+ *
+ * <p>A reload replaces the whole configuration, so earlier edits through the API are lost. It keeps runtime state:
+ * drains, forced health, forced circuit breakers and detached interfaces.
  */
 public final class Reload {
 

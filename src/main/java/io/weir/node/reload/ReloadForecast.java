@@ -25,13 +25,13 @@ public final class ReloadForecast {
     /**
      * Predicts which edits in this file a reload would refuse. Returns an empty list if it cannot tell.
      *
-     * @param isReplacement true if the file will replace the configuration of the node with the same {@code :pin-path};
-     *     false if the node was started with this file
+     * @param isReplacement selects the running node to compare with. If true, it is the node with the file's {@code
+     *     :pin-path}. If false, it is the node that was started with this file
      */
     public static List<String> refusals(Path file, boolean isReplacement) {
         try {
             if (!Files.isRegularFile(file)) {
-                return List.of(); // a pipe cannot be read a second time
+                return List.of(); // the file may be a pipe, which cannot be read a second time
             }
             var node = isReplacement ? NodeRecord.find(file) : NodeRecord.findRunning(file, Optional.empty());
             if (node.isEmpty() || PinLock.holderPid(node.get().pinPath()).isEmpty()) {

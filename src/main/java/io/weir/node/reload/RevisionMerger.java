@@ -31,9 +31,7 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
 
     private static final int MAX_ATTEMPTS = 4;
 
-    /**
-     * If a reload is refused within this time of starting, it probably collided with another reload, so it is retried.
-     */
+    /** A reload that is refused in less than this time is retried, because the likely cause is a concurrent reload. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -47,7 +45,10 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
         this.previous = previous;
     }
 
-    /** @throws io.weir.config.ConfigException if the file's proxies or cluster-wide settings were edited */
+    /**
+     * @throws io.weir.config.ConfigException if the file's proxies or cluster-wide settings were edited; with {@code
+     *     :revisions true}, a reload cannot change them
+     */
     @Override
     public Proposal apply(Proposal proposal) {
         Desired file = proposal.desired();
@@ -89,8 +90,8 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long startNanos = System.nanoTime();
             try {
-                // A revision from an older Weir version lacks the contents of its access lists. So first save the
-                // current lists with an empty update, or a rollback could not restore them.
+                // A rollback needs the old contents of the access lists, but revisions from older Weir versions do not
+                // store them. The first call changes no list, and only saves the current contents in a revision.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

@@ -79,8 +79,8 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
     }
 
     /**
-     * Finds the targets that got no traffic before the upgrade and need a health check. As a side effect, marks the
-     * targets that did get traffic as healthy.
+     * Finds the targets that are missing from the previous Weir version's Maglev tables and need a health check. As a
+     * side effect, marks the targets in those tables as healthy.
      */
     private Map<ProxyTarget, Probe> targetsWithoutSlots(Function<String, List<IpAddress>> addresses) {
         Observed names = Observed.EMPTY.withNames(desired.proxies().stream()

@@ -41,8 +41,8 @@ final class StateFile {
         }
 
         /**
-         * Whether this node should restore a state file with this header. The file may belong to a different Weir
-         * instance that ran on this host.
+         * Whether this node should restore a state file with this header. Returns false if the file seems to belong to
+         * another Weir instance on this host.
          */
         boolean matches(List<String> header) {
             boolean isRebooted = !header.getFirst().equals(lines().getFirst());
@@ -129,7 +129,7 @@ final class StateFile {
     /** Writes the state if it has changed. After a failure the file is unchanged, and the next call retries. */
     void write(StoredState state) {
         if (lastWritten.filter(state::equals).isPresent() && exists()) {
-            lastWritten = Optional.of(state); // keep this instance: comparing it with itself next time is fast
+            lastWritten = Optional.of(state); // makes equals() fast if the next call passes the same object
             return;
         }
         List<String> lines = new ArrayList<>(List.of(FIRST_LINE));

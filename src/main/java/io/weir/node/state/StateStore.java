@@ -95,7 +95,7 @@ public final class StateStore implements AutoCloseable {
     /**
      * Restores the saved state. Call this before applying the first configuration.
      *
-     * @param inherited the BPF maps left by a version that had no state files
+     * @param inherited the BPF maps from which to infer the state, if the previous Weir version wrote no state files
      */
     public void restore(Desired desired, Optional<Image> inherited, Function<String, List<IpAddress>> addresses) {
         StoredState state = stateFile.read();
@@ -115,8 +115,8 @@ public final class StateStore implements AutoCloseable {
         engine.report(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.drainPeers()));
         if (!hadHealthFile) {
-            // Create the file now. Old Weir versions did not write it, so without it the next start could be mistaken
-            // for an upgrade.
+            // Create the health file now. If it were missing, the next start could assume an upgrade from an old Weir
+            // version that did not write this file.
             healthFile.write(state);
         }
     }
@@ -158,8 +158,8 @@ public final class StateStore implements AutoCloseable {
             observed = StoredState.healthPart(state);
             observedState = state;
         }
-        // Write the health file last. Older Weir versions kept the drains in it. If it were overwritten before
-        // the drains are saved in the state file, a crash in between would lose them.
+        // Write the health file last, because older Weir versions kept the drains there. The drains must be safe in the
+        // state file before the health file is overwritten, or a crash could lose them.
         healthFile.write(observed);
     }
 

@@ -70,7 +70,10 @@ record StoredState(
         return stored;
     }
 
-    /** Extracts the health check results and recovery times. These are valid only until a reboot. */
+    /**
+     * Extracts the health check results, and the time at which each target's slow start began. These are valid only
+     * until a reboot.
+     */
     static StoredState healthPart(State state) {
         StoredState stored = empty();
         stored.health.putAll(state.checks().local());
@@ -95,7 +98,10 @@ record StoredState(
         return drains.containsKey(target) || forced.containsKey(target) || circuits.containsKey(target);
     }
 
-    /** Returns the state to send to peers. Omits drains that were only guessed from an older version's BPF maps. */
+    /**
+     * Returns the state to send to peers. After an upgrade from a version without state files, Weir guesses the drains
+     * from the BPF maps. Those drains are omitted, because the guess may be wrong.
+     */
     Conditions shareable() {
         Map<ProxyTarget, Drain> confirmed = new HashMap<>(drains);
         confirmed

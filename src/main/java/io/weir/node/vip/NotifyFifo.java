@@ -129,7 +129,7 @@ final class NotifyFifo implements AutoCloseable {
     }
 
     private void poll() {
-        if (isFirstPoll) { // skip one poll, so that the reader thread can empty the FIFO first
+        if (isFirstPoll) { // let the reader thread deliver any queued lines before onPoll first runs
             isFirstPoll = false;
             return;
         }

@@ -273,7 +273,7 @@ class ContractTest {
     }
 
     @Test
-    void no_route_is_hidden_by_an_earlier_route() {
+    void no_http_route_is_shadowed_by_an_earlier_route_that_matches_the_same_path() {
         RouteTable table = fixture.routeTable();
         for (Route route : table.routes()) {
             assertThat(table.find(route.method().name(), route.path())).containsSame(route);

@@ -47,7 +47,8 @@ class ConnectionsApiTest {
         JsonNode full = AdminFixture.json(fixture.get("/api/v1/connections?limit=6"));
         JsonNode compact = AdminFixture.json(fixture.get("/api/v1/connections/compact?limit=6"));
 
-        // An abbreviated row is an array that starts with the index of a similar, earlier row.
+        // The compact format abbreviates a row that resembles an earlier row. It becomes a JSON array that starts with
+        // the earlier row's index.
         assertThat(compact.path("connections"))
                 .hasSize(6)
                 .filteredOn(JsonNode::isArray)

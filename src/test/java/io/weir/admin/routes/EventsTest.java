@@ -132,7 +132,10 @@ class EventsTest {
         assertThat(fixture.get("/api/v1/events").statusCode()).isEqualTo(401);
     }
 
-    /** Each health change causes a "weights" event. The test reads these only to wait for both changes. */
+    /**
+     * The test changes a target's health twice. It reads the two resulting "weights" events only to wait until the
+     * changes have taken effect.
+     */
     @Test
     void the_list_of_recent_events_starts_with_the_newest_event() throws IOException {
         try (EventReader reader = new EventReader("?kinds=weights")) {

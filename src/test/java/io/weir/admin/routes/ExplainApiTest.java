@@ -17,8 +17,8 @@ class ExplainApiTest {
             for (Failure failure : Failure.values()) {
                 fixture.failures.add(failure, 40_000, Instant.now());
             }
-            // /connections/failed suggests running "weir explain". The response of /explain itself must omit that
-            // suggestion.
+            // /connections/failed suggests running "weir explain". The response of /explain must omit that suggestion,
+            // because the user is already running that command.
             assertThat(fixture.get("/api/v1/connections/failed").body()).contains("'weir explain' shows the address");
             assertThat(fixture.get("/api/v1/explain?client=198.51.100.7&vip=192.0.2.80:80")
                             .body())

@@ -49,8 +49,8 @@ class ShortConnectionTest {
 
     @Test
     void the_compact_connection_list_survives_a_round_trip_for_every_combination_of_fields() throws IOException {
-        // Each number is a bit mask that selects a connection's fields. Count down, to catch a decoder that keeps
-        // fields from the previous connection.
+        // Each number is a bit mask of the fields that a connection has. Count down, so that each connection lacks a
+        // field of the previous one. That catches a decoder that carries fields over.
         List<Integer> combinations =
                 IntStream.range(0, 8 << SHARED_FIELD_COUNT).boxed().toList().reversed();
         Page page = Page.of(

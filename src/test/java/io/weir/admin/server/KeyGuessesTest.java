@@ -72,7 +72,7 @@ class KeyGuessesTest {
     }
 
     @Test
-    void repeating_the_same_wrong_key_causes_no_lockout() {
+    void repeating_the_same_wrong_api_key_does_not_lock_the_client_out() {
         for (int i = 0; i < 1000; i++) {
             assertThat(attempt("198.51.100.7", "the-old-key")).isEqualTo(REJECTED);
         }

@@ -195,7 +195,7 @@ class CliTest {
     }
 
     @Test
-    void detach_can_read_the_pin_path_from_an_invalid_file() {
+    void detach_can_read_the_pin_path_from_a_configuration_file_with_errors() {
         services.location = Optional.of(NodeLocation.of(Settings.DEFAULT));
         assertThat(run("detach", "-c", "wrong.edn")).isEqualTo(ExitCode.USAGE);
         assertThat(services.detachedPinPath).isNull();

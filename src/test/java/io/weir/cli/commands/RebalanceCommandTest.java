@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Test;
 
 class RebalanceCommandTest extends NodeCommandFixture {
 
-    /** Gives two targets 10 connections each, although their weights are 70 and 30. */
+    /**
+     * Gives two targets 10 connections each, although their weights are 70 and 30. One of the 21 generated flows has an
+     * SNI route, and is removed.
+     */
     @BeforeEach
     void addFlows() {
         fixture.flows.add(21);

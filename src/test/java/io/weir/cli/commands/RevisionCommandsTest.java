@@ -83,7 +83,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
      * outdated file. {@code --restore} must skip that check.
      */
     @Test
-    void a_backup_can_be_restored_even_if_it_is_based_on_an_old_revision() throws IOException {
+    void a_configuration_backup_can_be_restored_even_if_it_is_based_on_an_old_revision() throws IOException {
         run("history", "current");
         String backup = Files.writeString(directory.resolve("backup.edn"), out.toString())
                 .toString();
@@ -177,7 +177,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
         "undrain 10.0.0.9:80,              1",
         "drain 10.0.0.9:80,                1"
     })
-    void repeating_a_change_succeeds_with_the_ifNeeded_option(
+    void the_if_needed_option_makes_a_repeated_change_succeed(
             String command, int exitCode) {
         assertThat(run("drain", "10.0.0.1:8080")).isEqualTo(ExitCode.DONE);
 
@@ -189,7 +189,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void the_ifNeeded_option_still_applies_real_changes() {
+    void a_command_with_the_ifNeeded_option_is_applied_if_it_changes_the_configuration() {
         fixture.put("/api/v1/proxies/web/targets", "[\"10.0.0.1:8080\", \"[2001:db8::1]:80\"]");
 
         assertThat(run("target", "add", "web", "10.0.0.1:8080", "5", "--if-needed"))

@@ -153,7 +153,7 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"--mode dsr, true", "--mode dsr --bgp 10.0.0.254, true", "--gateway 10.0.0.254, false"})
-    void joining_a_dsr_cluster_prints_a_hint_about_the_backends(
+    void joining_a_dsr_cluster_suggests_the_command_that_prepares_the_backends(
             String options, boolean expectsHint) {
         assertThat(setup(("--peer 10.0.0.252 --shared --yes " + options).split(" ")))
                 .isZero();

@@ -113,7 +113,7 @@ class SetupSourceNetworksTest extends SetupFixture {
     }
 
     @Test
-    void joining_works_without_the_comment_that_records_the_setup_options() {
+    void joining_a_cluster_works_even_if_all_comments_were_removed_from_its_configuration() {
         assertThat(join(invitingNodeConfig().replaceAll(";;.*", ""), "--source-address 10.9.0.2"))
                 .isZero();
         assertSourceAddress("10.9.0.2");

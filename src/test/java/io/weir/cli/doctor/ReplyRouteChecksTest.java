@@ -31,7 +31,7 @@ class ReplyRouteChecksTest {
     })
     void bgp_must_announce_the_nat_source_addresses(
             String router, String exportedPrefix, Finding.Level level) {
-        // Backends reply to 10.9.0.0/28, so their router must learn that prefix.
+        // Backends reply to the NAT source addresses in 10.9.0.0/28, so their router must learn that prefix.
         BgpStatus status = new BgpStatus(
                         List.of(),
                         List.of(new BgpStatus.Session("router1", router, "established", List.of(exportedPrefix), "")),

@@ -42,7 +42,7 @@ class UnhealthyTargetsTest {
     }
 
     @Test
-    void doctor_does_not_report_an_unhealthy_target_a_second_time() {
+    void doctor_skips_an_unhealthy_target_that_another_check_has_already_reported() {
         assertThat(findings(2, 2, "", Set.of(List.of("web", "10.0.0.2:80"))))
                 .containsExactly(warning(FAILURE_MESSAGE + ADVICE));
     }

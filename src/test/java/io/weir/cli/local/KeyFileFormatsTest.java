@@ -152,7 +152,9 @@ class KeyFileFormatsTest {
                 .isEqualTo(Keyring.parse("", KEYRING_KEY).ids());
     }
 
-    /** Returns an error message for each missing or unusable file. INTERNED_CONFIGS only makes the test faster. */
+    /**
+     * Returns an error message for each missing or unusable file. For speed, equal configurations share one instance.
+     */
     private static List<String> missingOnHost(Path config) {
         return SERVICES.missingOnHost(
                 INTERNED_CONFIGS.computeIfAbsent(SERVICES.load(config).desired(), desired -> desired));

@@ -83,7 +83,7 @@ class FactFrameTest {
     }
 
     @Test
-    void a_long_list_of_facts_is_split_into_frames_below_the_size_limit() {
+    void a_long_list_of_target_states_is_split_into_frames_below_the_size_limit() {
         Random random = Seed.random(1);
         List<AgedFact> facts = new ArrayList<>();
         for (int i = 0; i < 2_000; i++) {

@@ -105,7 +105,7 @@ class FactStoreTest {
     }
 
     @Test
-    void a_full_store_accepts_new_entries_only_for_targets_in_the_configuration() {
+    void the_store_limits_entries_only_for_targets_that_are_not_configured() {
         for (int i = 1; i <= FactStore.UNCONFIGURED_LIMIT; i++) {
             assertThat(store.put(key(i), DOWN, 0, 0)).isEqualTo(Outcome.CHANGED);
         }

@@ -137,7 +137,10 @@ class HandshakeTest {
                                 new ByteArrayOutputStream()));
     }
 
-    /** The second node picks its own nonce and so derives different session keys. It therefore reports WRONG_KEY. */
+    /**
+     * The node that receives the replay picks a new nonce. Its session keys then differ from the recorded session's, so
+     * it reports WRONG_KEY.
+     */
     @Test
     void a_session_that_is_replayed_to_a_different_node_is_refused() throws IOException {
         SessionPair pair = SessionPair.of(SessionPair.KEYRING_1, SessionPair.KEYRING_1);

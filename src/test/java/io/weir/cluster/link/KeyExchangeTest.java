@@ -113,8 +113,8 @@ class KeyExchangeTest {
     }
 
     /**
-     * A node refuses a session whose nonce it has seen before. To get past that check, this test replays the session to
-     * a node that has seen no nonces.
+     * The replay must fail authentication before the expensive key exchange. The test uses a fresh nonce cache, because
+     * the node would otherwise refuse the replay earlier, for repeating a nonce.
      */
     @Test
     void a_replayed_session_causes_no_public_key_operation() throws IOException {

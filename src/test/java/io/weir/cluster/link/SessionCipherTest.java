@@ -37,7 +37,8 @@ class SessionCipherTest {
 
     @Test
     void libcrypto_is_available_on_the_test_host() {
-        // Without libcrypto, the other tests would cover only the JDK's cipher.
+        // Weir falls back to the JDK's cipher if libcrypto is missing. The other tests would then pass without testing
+        // libcrypto.
         assertThat(NativeGcm.INSTANCE).isPresent();
     }
 

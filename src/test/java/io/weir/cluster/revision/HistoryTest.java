@@ -68,7 +68,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_new_revision_resolves_an_access_list_conflict() {
+    void initial_revisions_with_different_access_lists_conflict_until_a_newer_revision_exists() {
         Header withoutList = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
@@ -82,7 +82,7 @@ class HistoryTest {
 
     /**
      * Newer Weir versions embed the access lists in a configuration revision, and older versions do not. So two nodes
-     * can create different revisions from the same file.
+     * can create different revisions from the same file. That difference must not count as a conflict.
      */
     @Test
     void initial_revisions_with_and_without_embedded_access_lists_do_not_conflict() {
@@ -105,7 +105,7 @@ class HistoryTest {
     }
 
     @Test
-    void pruning_the_history_does_not_hide_a_conflict() {
+    void a_conflicting_revision_is_still_reported_after_the_history_is_pruned() {
         // The revision "other" branches off from revision 1. Revisions 2 to 10 have been pruned.
         List<Header> chain = chain(210);
         Header other = revision(Optional.of(chain.getFirst()), 100, "other");

@@ -62,7 +62,7 @@ class ForwardingKeysTest {
                 .contains(Flag.CROSS_FAMILY);
     }
 
-    /** An upgrade must not turn on IPv4/IPv6 translation for these existing configurations. */
+    /** These configurations ran without IPv4/IPv6 translation in earlier versions. An upgrade must not turn it on. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
         ``                                       | V4    | :mode :full-nat

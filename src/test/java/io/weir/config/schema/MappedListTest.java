@@ -23,7 +23,7 @@ class MappedListTest {
     }
 
     @Test
-    void items_are_equal_if_value_and_mapper_are_equal() {
+    void two_mapped_lists_have_the_same_item_only_if_its_source_value_and_mapping_function_match() {
         List<?> ports = write(PORTS, 80, 443);
 
         assertThat(MappedList.haveSameItem(ports, write(PORTS, 80, 8443), 0)).isTrue();

@@ -63,7 +63,7 @@ class SetupModesTest extends SetupNetworkFixture {
 
     @Test
     void setup_demands_a_source_address_if_the_vip_and_backends_are_on_different_interfaces() {
-        // "Two-arm" means that the VIP and the backend are on different interfaces, here eth0 and eth1.
+        // The VIP is on eth0, and the backend is behind eth1.
         assertThatThrownBy(() -> Setup.of(fullNatPair("10.0.0.1:8443"), new FakeNetwork()))
                 .hasMessageEndingWith("with --source-address");
 
@@ -77,7 +77,7 @@ class SetupModesTest extends SetupNetworkFixture {
         "2001:db8::10, 192.0.2.21:8443, 192.0.2.81, 192.0.2.81/32 dev eth0",
         "192.0.2.10, [2001:db8:1::1]:8443, 2001:db8:1::81, 2001:db8:1::81/128 dev eth1"
     })
-    void setup_asks_for_a_source_address_if_ip_versions_differ(
+    void setup_asks_for_a_source_address_if_the_vip_and_the_target_have_different_ip_versions(
             String vip, String target, String source, String floatingAddress) throws IOException {
         assertThatThrownBy(() -> Setup.of(fullNatPair(List.of(vip), target), new FakeNetwork()))
                 .hasMessageEndingWith("with --source-address");

@@ -90,7 +90,7 @@ class AbiCheckTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"struct a {\n\t__u8 b, c;", "struct a {\n\t__u8 b : 1;", "enum a {\n\tB, C,", "\nunion a {"})
-    void the_generator_rejects_a_declaration_that_it_cannot_translate(String text, @TempDir Path directory)
+    void the_java_code_generator_rejects_a_c_declaration_that_it_cannot_translate(String text, @TempDir Path directory)
             throws Exception {
         Path header = Files.writeString(directory.resolve("a.h"), text + "\n};\n");
         Process awk = new ProcessBuilder("awk", "-f", "src/launcher/abi.awk", header.toString()).start();
@@ -236,7 +236,7 @@ class AbiCheckTest {
 
     /**
      * Catches accidental changes to the BPF structs and enums. If your change is deliberate, update the expected hash.
-     * A new hash forces an upgrade to copy the maps instead of reusing them.
+     * Weir will then copy the maps during an upgrade instead of reusing them.
      */
     @Test
     void abi_hash_is_unchanged() {

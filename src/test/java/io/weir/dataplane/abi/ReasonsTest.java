@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  */
 class ReasonsTest {
 
-    /** These packets are dropped outside the usual code path, so {@code is_drop()} returns false for them. */
+    /** Packets with these reason codes are dropped by separate code, so {@code is_drop()} does not list the codes. */
     private static final Set<Reason> DROPPED_ELSEWHERE =
             Set.of(Reason.REDIRECT_LOST, Reason.REJECTED, Reason.HELLO_REJECTED);
 

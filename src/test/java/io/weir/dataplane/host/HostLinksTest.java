@@ -45,9 +45,8 @@ class HostLinksTest {
     }
 
     @Test
-    void a_nic_gets_the_tag_stripping_flag_only_if_it_has_a_vlan() {
-        // The NIC eth0 has a VLAN device, and the bridge port eth3 has none. host(_ -> true) simulates a host whose
-        // NICs all strip VLAN tags.
+    void a_nic_is_marked_as_stripping_vlan_tags_only_if_it_has_a_vlan_device() {
+        // NIC has a VLAN device, and PORT has none. The argument of host() says whether the hardware strips VLAN tags.
         assertThat(host(_ -> true).flags(NIC) & LINK_UNTAGS).isEqualTo(LINK_UNTAGS);
         assertThat(host(_ -> true).flags(PORT) & LINK_UNTAGS).isZero();
         assertThat(host(_ -> false).flags(NIC) & LINK_UNTAGS).isZero();

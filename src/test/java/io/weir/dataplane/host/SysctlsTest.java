@@ -19,12 +19,12 @@ class SysctlsTest {
     private Path hostMount;
 
     @Test
-    void sysctls_use_the_directory_mounted_from_the_host_if_it_exists() {
+    void in_a_container_the_sysctl_directory_of_the_host_is_used_if_it_is_mounted() {
         assertThat(Sysctls.root(hostMount)).isEqualTo(hostMount);
         assertThat(Sysctls.root(hostMount.resolve("absent"))).isEqualTo(DEFAULT_ROOT);
     }
 
-    /** The error must not suggest mounting the host's /proc/sys/net if it is mounted already. */
+    /** Also checks that the suggestion is left out if the host's /proc/sys/net is already mounted. */
     @Test
     void the_error_for_a_readonly_sysctl_suggests_mounting_a_volume() {
         FileSystemException readOnly = new FileSystemException(SETTING, null, "Read-only file system");

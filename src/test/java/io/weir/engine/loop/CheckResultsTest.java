@@ -104,7 +104,10 @@ class CheckResultsTest {
         assertThat(weights()).containsExactly(0, 67, 33);
     }
 
-    /** Without "reject", the proxy would fall back to unchecked targets when no target is healthy. */
+    /**
+     * The option "reject" refuses clients when no target is healthy. Without it, the proxy would fall back to unchecked
+     * targets.
+     */
     @Test
     void an_unchecked_target_gets_no_traffic_even_if_a_peer_reports_it_as_healthy() {
         fixture.apply(WITH_CHECKS, "web: eth0 80 reject" + TWO_TARGETS);

@@ -182,7 +182,10 @@ class ClusterUpdateTest {
         assertThat(fixture.engine.snapshot().conditions().isDrained(TARGET)).isTrue();
     }
 
-    /** {@code ClusterUpdate.without} discards only the existing drains. A later drain works normally. */
+    /**
+     * {@code ClusterUpdate.without} discards the drains that peers have reported so far. The test also checks that the
+     * engine still accepts a drain that is reported afterwards.
+     */
     @Test
     void drains_received_from_peers_are_discarded_when_drain_sharing_is_turned_off() {
         fixture.engine.report(drain(timestamp(1, PEER), Optional.empty()));
@@ -211,7 +214,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_drain_ignores_counts_from_an_earlier_drain() {
+    void a_drain_ignores_connection_counts_that_a_peer_reported_for_an_earlier_drain() {
         fixture.report(drainParticipants(Set.of(PEER)));
         fixture.report(drain(timestamp(1, PEER), Optional.empty()));
         fixture.report(drain(timestamp(2, PEER), Optional.of(timestamp(1, PEER))));

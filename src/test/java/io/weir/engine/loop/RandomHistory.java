@@ -313,8 +313,8 @@ final class RandomHistory {
 
     /** Normalizes the protocol to TCP, so that a listener keeps its identity when it switches between TCP and UDP. */
     private static ServiceKey ignoringProtocol(ServiceKey key) {
-        // While a listener changes from TCP to UDP, the old listener may briefly use the new one's routes. This is
-        // harmless.
+        // Ignore the protocol, because during a change from TCP to UDP the old listener may briefly use the new one's
+        // routes. The test must not report this harmless overlap.
         return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), 0, Protocol.TCP);
     }
 

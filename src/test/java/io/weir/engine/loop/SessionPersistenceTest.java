@@ -53,7 +53,7 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void without_persistence_http_and_https_may_choose_different_servers() {
+    void without_persistence_a_client_may_reach_different_servers_for_http_and_https() {
         fixture.apply(HTTP.replace(" persistent", ""), HTTPS.replace(" persistent", ""));
         assertThat(hosts(443)).hasSameSizeAs(hosts(80)).isNotEqualTo(hosts(80));
     }

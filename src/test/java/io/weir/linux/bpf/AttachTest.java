@@ -179,7 +179,7 @@ class AttachTest {
     }
 
     @Test
-    void closing_an_already_released_listener_is_harmless() throws Exception {
+    void closing_the_network_change_listener_is_harmless_after_its_socket_was_released() throws Exception {
         NetworkChanges changes = inNamespace(() -> new NetworkChanges(NetworkChanges.ALL));
         changes.release();
         changes.close();

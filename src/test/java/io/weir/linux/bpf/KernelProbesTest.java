@@ -60,7 +60,7 @@ class KernelProbesTest {
     }
 
     @Test
-    void without_capabilities_the_features_are_reported_as_not_probed() {
+    void kernel_features_are_reported_as_not_probed_if_the_process_lacks_capabilities() {
         assertThat(report("setpriv", "--bounding-set=-all")).endsWith("missing: not probed");
     }
 

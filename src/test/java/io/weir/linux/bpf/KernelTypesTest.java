@@ -58,7 +58,8 @@ class KernelTypesTest {
         StringBuilder sources = new StringBuilder();
         try (Stream<Path> files = Files.walk(Path.of("bpf"))) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
-                // weir_lost is loaded with the kernel's full BTF, so that program may use any type.
+                // Skip weir_lost. Unlike the other programs, it is loaded with the kernel's full BTF, so it may use any
+                // kernel type.
                 sources.append(file.endsWith("weir_lost.bpf.c") ? "" : Files.readString(file));
             }
         }

@@ -197,7 +197,7 @@ class LibbpfTest {
     }
 
     @Test
-    void a_tail_call_map_rejects_a_program_with_different_flags() {
+    void programs_that_share_a_tail_call_map_must_agree_on_the_xdp_has_frags_flag() {
         object.load();
         try (BpfProgram first = object.program("first").loaded();
                 BpfProgram second = object.program("second").loaded();

@@ -24,7 +24,7 @@ class AddressHookTest {
 
     @Test
     @Timeout(120)
-    void an_address_counts_as_moved_once_the_hook_confirms_it(@TempDir Path directory)
+    void a_vip_counts_as_moved_to_this_host_once_the_hook_script_confirms_the_move(@TempDir Path directory)
             throws IOException, InterruptedException {
         // The fake hook script logs each command. It exits with an error until it has received the command "take".
         Path calls = Files.createFile(directory.resolve("calls"));

@@ -58,7 +58,7 @@ class HookScheduleTest {
     }
 
     @Test
-    void a_new_master_quickly_reclaims_lost_addresses() {
+    void a_new_master_quickly_takes_its_cloud_addresses_back_if_they_are_routed_elsewhere() {
         runUntil(1);
         isRoutedHere = false;
         assertThat(runUntil(4)).containsExactly("status 3", "take 3", "status 4");
@@ -66,7 +66,7 @@ class HookScheduleTest {
     }
 
     @Test
-    void the_master_takes_back_addresses_that_it_has_lost() {
+    void the_master_takes_its_addresses_back_if_the_cloud_routes_them_elsewhere() {
         runUntil(95);
         isRoutedHere = false;
         assertThat(runUntil(116)).containsExactly("status 105", "take 105", "status 106", "status 116");
@@ -74,7 +74,7 @@ class HookScheduleTest {
 
     /** In this test, "take 7" means an attempt at second 7 to move the cloud IP addresses to this node. */
     @Test
-    void a_failed_move_of_the_addresses_is_retried_with_backoff() {
+    void a_failed_attempt_to_move_the_cloud_ip_addresses_to_this_node_is_retried_with_backoff() {
         isApiUp = false;
         assertThat(runUntil(35))
                 .filteredOn(call -> call.startsWith("take"))

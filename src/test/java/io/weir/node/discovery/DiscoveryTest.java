@@ -80,7 +80,7 @@ class DiscoveryTest extends DiscoveryFixture {
             dns.setSrvRecords("1 7 80 a. 10.0.0.1, 1 7 80 b.");
             clockMs.addAndGet(30_000);
             Await.until("the lookups have failed", () -> !discovery.outages().isEmpty());
-            discovery.poll(); // waits until the background poll has published its result
+            discovery.poll(); // makes sure that listings() is up to date
 
             assertThat(text(discovery.listings().get(SRV)))
                     .isEqualTo("10.0.0.1:80=7/0 10.0.0.2:80=7/0 [2001:db8::1]:80=7/0");

@@ -100,7 +100,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void the_VIP_is_the_default_nat_source_only_for_targets_in_the_same_subnet() {
+    void the_VIP_is_the_default_nat_source_only_for_targets_in_the_subnet_of_the_VIP() {
         assertThat(Node.of(EXPLICIT_SOURCE, "", ON_LINK).uses()).containsExactly(use(SPARE, Origin.LISTED));
         assertThat(Node.of(FULL_NAT, ":source-addresses [\"192.0.2.81\"]", ON_LINK)
                         .uses())
@@ -218,7 +218,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void an_address_from_a_configured_source_network_causes_no_warning() {
+    void a_nat_source_address_inside_the_configured_source_networks_causes_no_warning() {
         Node node =
                 Node.of(FULL_NAT, BGP + ":source-addresses [\"10.9.0.1\"] :source-networks [\"10.9.0.0/28\"]", ROUTED);
         assertThat(node.risks()).isEmpty();

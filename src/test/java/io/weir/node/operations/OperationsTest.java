@@ -96,8 +96,8 @@ class OperationsTest {
 
     @Test
     void a_reload_that_runs_out_of_table_space_waits_until_old_tables_are_freed() {
-        // Three reloads use up the table space. Old tables are freed only after a delay, so the fourth reload blocks
-        // until another thread advances the clock.
+        // Three reloads use up the space for Maglev tables. Old tables are freed only after a delay, so the fourth
+        // reload blocks until another thread advances the clock.
         Thread caller = Thread.currentThread();
         AtomicLong nowMs = new AtomicLong();
         try (Engine manualClockEngine = new Engine(

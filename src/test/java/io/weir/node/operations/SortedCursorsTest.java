@@ -68,7 +68,7 @@ class SortedCursorsTest {
     }
 
     @Test
-    void a_full_buffer_keeps_the_smallest_cursors() {
+    void a_full_buffer_keeps_the_cursors_that_sort_first() {
         Seed.runCases(3, random -> {
             List<Cursor> cursors = randomCursors(random);
             int capacity = random.nextInt(2, COUNT);

@@ -59,7 +59,7 @@ class InitialSyncTest {
     }
 
     @Test
-    void a_restarted_node_is_ready_at_once_if_its_flow_table_was_already_in_sync() {
+    void a_node_is_ready_at_once_if_its_synchronized_flow_table_survived_the_restart() {
         assertThat(newSync(true).blocker()).isEmpty();
     }
 
@@ -78,7 +78,7 @@ class InitialSyncTest {
     }
 
     @Test
-    void waiting_for_the_takeover_of_orphaned_flows_times_out_after_90_seconds() {
+    void the_initial_sync_waits_up_to_90_seconds_for_peers_to_take_over_the_flows_of_a_dead_node() {
         InitialSync sync =
                 new InitialSync(false, () -> nowNanos, Optional::empty, () -> Optional.of("orphans"), () -> 0);
         assertThat(sync.blocker()).isPresent();

@@ -37,7 +37,7 @@ class ListUpdateTest {
     }
 
     @Test
-    void a_reload_ignores_an_outdated_access_list() throws IOException {
+    void a_reload_ignores_an_access_list_file_if_a_peer_has_loaded_a_newer_version() throws IOException {
         Path file = Files.writeString(directory.resolve("list"), "192.0.2.1\n");
 
         assertThat(reload(file, "lb-1", NEWER_THAN_FILE).summary()).isEqualTo(file + " has 1 prefix");

@@ -61,7 +61,7 @@ class ListingComparisonTest {
     }
 
     @Test
-    void a_ten_second_lag_raises_no_alarm() {
+    void a_ten_second_lag_between_the_target_lists_of_two_nodes_raises_no_alarm() {
         assertThat(alarmSeconds(second -> second, second -> second - 10)).isEmpty();
         assertThat(alarmSeconds(second -> second - 10, second -> second)).isEmpty();
     }

@@ -66,7 +66,7 @@ class ReplicaTargetsTest {
         "TCP, web,   127.0.0.1, 80, ''",
         "TCP, web,   fe80::1%eth0, 80, ''"
     })
-    void a_node_learns_targets_from_replicated_tcp_flows(
+    void the_targets_of_replicated_tcp_flows_are_reported_to_the_engine(
             Protocol protocol, String proxy, String address, int port, String expected) {
         Flow.Peer client = new Flow.Peer(Endpoint.of("198.51.100.1", 1).address(), 40_000);
         Flow.Peer vip = new Flow.Peer(Endpoint.of("192.0.2.1", 80).address(), 80);

@@ -125,8 +125,8 @@ class StoredRevisionsTest {
     }
 
     /**
-     * Empties an access list file, reloads, and rolls back. This must work even after an upgrade from a version that
-     * did not save the entries.
+     * Empties an access list file, reloads, and rolls back. This must work even if the old revision comes from a Weir
+     * version that did not store the file's entries in revisions.
      */
     @Test
     void a_rollback_restores_the_old_entries_of_an_access_list_file() throws IOException {

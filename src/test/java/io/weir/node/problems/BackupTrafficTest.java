@@ -28,7 +28,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void a_vrrp_backup_clears_its_traffic_warning_after_ten_idle_seconds() {
+    void the_warning_that_a_vrrp_backup_forwards_traffic_clears_after_ten_idle_seconds() {
         counts.putConnections(0, TARGET_INDEX, 1, 1);
         counts.put(TARGET_INDEX, 1, 100);
         assertThat(reportedVipsAt(10)).isEmpty();
@@ -88,14 +88,15 @@ class BackupTrafficTest {
     }
 
     @Test
-    void a_vrrp_master_warns_about_an_on_link_vip_but_not_a_routed_one() {
+    void a_vrrp_master_warns_about_traffic_to_an_unassigned_vip_only_if_the_vip_is_on_link() {
         // Simulate traffic to one on-link VIP and one routed VIP. This node is master of one VRRP instance, but neither
         // VIP is assigned to it.
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         reportedVipsAt(10);
         counts.putConnections(0, TARGET_INDEX, 1, 0);
         counts.putConnections(1, TARGET_INDEX, 1, 0);
-        // Only the on-link VIP is reported. Traffic to the routed VIP may have been routed to this node on purpose.
+        // Only traffic to the on-link VIP is a problem. Routers may send the routed VIP's traffic to this node on
+        // purpose.
         assertThat(reportedVipsAt(11)).containsExactly(VIP);
     }
 }

@@ -67,7 +67,7 @@ class FailingProxiesTest {
 
     @ParameterizedTest
     @CsvSource({"REFUSED, 61", "UNANSWERED, 91"})
-    void the_alert_ends_when_the_failed_connections_are_no_longer_recent(Failure failure, int endSecond) {
+    void the_connection_failure_alert_ends_when_the_failures_are_no_longer_recent(Failure failure, int endSecond) {
         problemsAt(0);
         recordFailures(3, failure, 1);
         assertThat(problemsAt(endSecond - 1)).hasSize(1);
@@ -88,7 +88,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void a_handshake_timeout_is_ignored_if_a_newer_connection_has_succeeded() {
+    void a_handshake_timeout_raises_no_alert_if_a_newer_connection_has_succeeded() {
         problemsAt(0);
         counts.putConnections(WEB, 1, 1, 0);
         problemsAt(10);
@@ -97,7 +97,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void failures_and_successes_from_before_a_restart_are_ignored() {
+    void connections_from_before_a_restart_do_not_affect_the_failure_alert() {
         counts.putConnections(WEB, 1, 500, 0);
         recordFailures(3, Failure.REFUSED, 9);
         assertThat(problemsAt(10)).isEmpty();
@@ -175,16 +175,17 @@ class FailingProxiesTest {
         assertThat(problemsAt(2)).hasSize(1);
         host = Hosts.host();
         assertThat(problemsAt(3)).isEmpty();
-        // Failures just after the failover are ignored, because clients need a moment to learn that the VIP has moved.
+        // Just after the VIP has left this host, late connection attempts may still arrive and fail. They must not
+        // raise the alert.
         recordFailures(3, Failure.UNANSWERED, 4);
         assertThat(problemsAt(35)).isEmpty();
         recordFailures(
-                3, Failure.REFUSED, 36); // failures count again this long after the failover
+                3, Failure.REFUSED, 36); // 33 s after the failover, failures count again
         assertThat(problemsAt(37)).hasSize(1);
     }
 
     @Test
-    void the_alert_stays_when_an_unrelated_address_is_removed() {
+    void the_connection_failure_alert_stays_when_the_host_loses_an_address_other_than_the_vip() {
         host = Hosts.host(Hosts.VIP, "192.0.2.99");
         problemsAt(0);
         recordFailures(3, Failure.REFUSED, 1);
@@ -214,8 +215,8 @@ class FailingProxiesTest {
     }
 
     /**
-     * A successful connection should clear the alert about a failing proxy. With 16,000 targets, Weir reads the
-     * counters only every 8 seconds, so the alert lasts that long.
+     * The alert about a failing proxy ends when the counters show a successful connection. With 16,000 targets, Weir
+     * reads the counters only every 8 seconds, so the alert ends at second 8.
      */
     @Test
     void connection_counters_are_read_less_often_if_there_are_many_targets() {

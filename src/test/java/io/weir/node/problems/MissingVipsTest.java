@@ -71,7 +71,8 @@ class MissingVipsTest {
     }
 
     /**
-     * A routed VIP lies outside the host's subnets. Routers deliver its traffic even if no interface has the address.
+     * A routed VIP lies outside the host's subnets. Routers deliver its traffic even if no interface has the address,
+     * so removing the address is harmless.
      */
     @Test
     void removing_a_routed_VIP_from_the_loopback_interface_raises_no_alarm() {
@@ -100,8 +101,9 @@ class MissingVipsTest {
     }
 
     /**
-     * A lost VIP normally makes the node unready. But if the VRRP role changed during the restart, the VIP may have
-     * been removed on purpose, so the node stays ready. {@code Master(3)} simulates that with a newer timestamp.
+     * The lost VIP is reported, and normally also makes the node unready. The node stays ready if its VRRP role changed
+     * during the restart, because the VIP may then have been removed on purpose. {@code Master(3)} simulates such a
+     * role change, at time 3.
      */
     @Test
     void a_VIP_that_disappears_while_weir_restarts_is_reported_as_lost() {

@@ -95,7 +95,7 @@ class RebalanceStopTest extends RebalanceFixture {
         "refusal, a new connection to 10.0.0.3:8080 has failed",
         "shutdown, node is stopping"
     })
-    void a_disruptive_event_stops_a_rebalance_and_restores_the_weights(String event, String message) {
+    void a_reload_failover_error_or_shutdown_stops_a_rebalance_and_restores_the_weights(String event, String message) {
         int[] before = table();
         RunningRebalance rebalance = startSteering();
         switch (event) {

@@ -88,7 +88,7 @@ class RebalanceTest extends RebalanceFixture {
     @Test
     void a_rebalance_is_rate_limited_and_starts_with_the_connections_that_were_idle_longest() {
         // The rate limit is 10 resets per second. A single step() resets at most 10 connections, even after a long
-        // pause.
+        // pause. reset() returns the total so far.
         openConnections(90, 0, 0);
         RunningRebalance rebalance = fixture.rebalancer.start("web", 10, 1000);
         assertThat(rebalance.step(0).reset()).isZero();

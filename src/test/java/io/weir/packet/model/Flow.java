@@ -108,7 +108,7 @@ final class Flow {
         flags = status.flags;
     }
 
-    /** Reopens a flow that was reset. Called when more data arrives, which shows that the RST was forged. */
+    /** Reopens a flow that was reset. Called if traffic continues after an RST, which suggests a forged RST. */
     void undoReset() {
         if ((flags & RESET) != 0 && (flags & (FIN_CLIENT | FIN_TARGET)) != (FIN_CLIENT | FIN_TARGET)) {
             flags &= ~(RESET | OVER);

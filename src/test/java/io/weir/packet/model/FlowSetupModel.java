@@ -64,8 +64,9 @@ final class FlowSetupModel {
                 && !packet.isLaterFragment
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payloadLength(packet) != 0) {
-            // The target sent data instead of a SYN-ACK. So the client must already have a connection to it from this
-            // port, bypassing Weir. The BPF code also concludes this from an empty ACK, but this model does not.
+            // The target sent data instead of a SYN-ACK. So the client must already have a direct connection to the
+            // target from this port, bypassing Weir. Unlike this model, the BPF code treats an empty ACK the same way
+            // as data.
             halfOpen.hasDirectConnection = true;
             return null;
         }

@@ -35,12 +35,12 @@ final class Output {
     }
 
     /**
-     * Whether a peer will translate this reply for us. The BPF program also requires that this host does not have the
-     * VIP. That is always true in these tests, so the model does not check it.
+     * Whether this reply is left for a peer to translate. Unlike the BPF program, the model need not check whether this
+     * host has the VIP, because in these tests it never does.
      */
     static boolean isLeftToPeer(Hook hook, ParsedPacket packet, Flow flow) {
-        // A server on this host is replying through a gateway. The real code then assumes that the gateway is the peer
-        // that owns the flow.
+        // If a server on this host replies through a gateway, the BPF program assumes that the gateway is the peer that
+        // owns the flow.
         return hook == Hook.EGRESS
                 && flow.state == State.SHADOWED
                 && packet.source.equals(Role.LOCAL_TARGET.address(packet.family))

@@ -51,7 +51,7 @@ final class ParsedPacket {
         }
     }
 
-    /** Whether the Ethernet or IP address is a broadcast or multicast address. */
+    /** Whether the destination MAC or IP address is a broadcast or multicast address. */
     boolean isNonUnicast() {
         boolean v4NonUnicast = family == Family.V4 && (destination.bytes()[0] & 0xff) >= 224;
         return (frame.u8(0) & 1) != 0 || v4NonUnicast || destination.isMulticast();

@@ -87,7 +87,8 @@ final class SelectionModel {
     }
 
     /**
-     * The kind of packet that arrives for an existing flow. Each kind has its own rule for keeping the flow's target.
+     * The kind of packet that arrives for an existing flow. The kind affects whether the flow keeps its target or gets
+     * a new one.
      */
     enum PacketKind {
         /**

@@ -6,14 +6,20 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** Token buckets for rate limits. One connection costs {@code Setup.HZ} tokens, which avoids fractions. */
+/**
+ * Token buckets for rate limits. One connection costs {@code Setup.HZ} tokens, so that the refill per jiffy is a whole
+ * number of tokens.
+ */
 final class TokenBucketModel<T> {
 
     private record Level(long tokens, long updatedAt) {}
 
     private final Map<T, Level> levels = new HashMap<>();
 
-    /** Whether the rate limit allows a new flow. Takes a token only in ATTEMPTS mode. */
+    /**
+     * Whether the rate limit allows a new flow. Takes a token only if the limit counts connection attempts, rather than
+     * completed handshakes.
+     */
     boolean allowsNewFlow(T key, Optional<Rate> limit, boolean isTcp, long now) {
         if (limit.isEmpty() || limit.get().count() == Rate.Count.ATTEMPTS) {
             return take(key, limit, now);

@@ -84,11 +84,11 @@ final class TrafficGenerator {
         return halfSeconds[random.nextInt(halfSeconds.length)] * 0.5 + 0.002;
     }
 
-    /** Returns a random flow age. Avoids exactly 1 s, a threshold at which the kernel and the model could disagree. */
+    /** Returns a random flow age of up to 20 seconds. */
     private int ageMillis() {
         int seconds = random.nextInt(20);
-        // Avoid an age of 1 s, after which a target's RST no longer counts as a failure. The kernel's clock runs ahead
-        // of the model's, so the two could disagree at that age.
+        // A target's RST counts as a failure only in a flow's first second. The kernel's clock runs ahead of the
+        // model's, so the two could disagree about a flow that is exactly 1 s old.
         return (seconds == 1 ? 20 : seconds) * 1000;
     }
 
@@ -154,7 +154,7 @@ final class TrafficGenerator {
                 chance(30) ? PeerFlows.withIdle(flow, Duration.ofSeconds(7)) : flow);
     }
 
-    /** Picks a client port. In half of the generated tests, each VIP gets its own range of client ports. */
+    /** Picks a client port. Each VIP gets its own range of client ports, unless {@code portStride} is 0. */
     private int clientPort(Role vip) {
         return 40000 + portStride * Arrays.asList(VIPS).indexOf(vip) + random.nextInt(ports);
     }

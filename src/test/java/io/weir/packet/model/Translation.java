@@ -45,7 +45,7 @@ final class Translation {
         route(new RouteModel(Reason.NONE, Side.LOOPBACK, Mac.NONE));
     }
 
-    /** Sets the destination MAC to that of the loopback interface, which ignores frames for other addresses. */
+    /** Zeroes the destination MAC, because the loopback interface ignores frames for any other address. */
     void toLoopback() {
         frame.put(0, Mac.NONE.bytes());
     }

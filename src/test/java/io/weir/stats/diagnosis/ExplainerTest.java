@@ -164,7 +164,10 @@ class ExplainerTest {
                 .contains(text);
     }
 
-    /** Per-datagram UDP flows are not replicated, so failover does not apply to them. */
+    /**
+     * Even in such a cluster, explain does not mention failover for per-datagram UDP flows, because they are not
+     * replicated.
+     */
     @Test
     void explain_mentions_failover_only_for_full_nat_in_a_BGP_cluster() {
         assertThat(new Node(FULL_NAT, CLUSTER + ROUTED).explain("failover", TCP))
