@@ -103,8 +103,9 @@ static __always_inline void note_announcement(const struct packet *packet, const
 		return;
 	}
 	/*
-	 * Ignore ARP and NDP announcements from our own MAC addresses, because they do not come from a competing
-	 * master. We receive them if two of our interfaces are in one network.
+	 * Ignore ARP and NDP announcements from our own MAC addresses. We receive them if two of our interfaces are in
+	 * one network. Another master may also share our MAC, but it then gives the same replies as we do, so there is
+	 * no conflict.
 	 */
 	if (!is_local_mac(local_mac_key(ethernet->h_source, ANY_INTERFACE)))
 		bpf_map_update_elem(&announcements, key, &now, BPF_ANY);

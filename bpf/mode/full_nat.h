@@ -194,7 +194,7 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 	    entry->flow.answered & ANSWERED_RESET)
 		return false;
 	/*
-	 * The target has a stale connection on this NAT port, and the client's RST will close it. Keep the flow, so
+	 * The target may have a stale connection on this NAT port, which the client's RST will close. Keep the flow, so
 	 * that the client's next SYN uses the same port, which is then free.
 	 */
 	entry->flow.answered |= ANSWERED_RESET;

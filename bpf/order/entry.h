@@ -63,7 +63,7 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 	return flow->source_port || flow->scales;
 }
 
-/* The longest time that a peer's report of a FIN or RST should take to arrive, even under overload. */
+/* The longest time that a peer's report about a flow should take to arrive, even under overload. */
 #define MAX_REPORT_DELAY_SECONDS 5
 
 /*

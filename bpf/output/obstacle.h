@@ -85,11 +85,11 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 }
 
 /*
- * Whether a reply enters the kernel's stack untranslated, and gets its NAT at egress. Postponing the NAT lets the
- * kernel see the target's real address, and send ICMP errors there.
+ * Whether a reply that cannot be redirected enters the kernel's stack untranslated, and gets its NAT at egress.
+ * Postponing the NAT lets the kernel see the target's real address, and send ICMP errors there.
  *
- * NAT is always postponed if the VIP is assigned to this host. A translated reply comes from the VIP, and the kernel
- * drops incoming packets from its own addresses.
+ * The NAT of such a reply is also postponed if the VIP is assigned to this host. A translated reply comes from the VIP,
+ * and the kernel drops incoming packets from its own addresses.
  */
 static __always_inline bool is_translated_at_egress(const struct packet *packet, const struct rewrite *rewrite,
 						    const struct hop *hop)

@@ -24,8 +24,8 @@ final class OrphanedFlows {
     private final Map<NodeId, AbsentPeer> absentPeers = new TreeMap<>();
 
     /**
-     * Tracks the takeover of an absent peer's flows. First the flows are divided among the live nodes. If this node's
-     * share does not fit into its flow table, the node tries again at {@code dueAt}.
+     * Tracks the takeover of an absent peer's flows. First the flows are divided among the live nodes. Later, this node
+     * tries to take over all flows that are left. The next step is due at {@code dueAt}.
      */
     private record AbsentPeer(boolean isDivided, int triesLeft, long dueAt) {}
 

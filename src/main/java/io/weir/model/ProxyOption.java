@@ -92,8 +92,8 @@ public final class ProxyOption<T> {
     public static final ProxyOption<UseBackups> USE_BACKUPS = new ProxyOption<>("useBackups", UseBackups.FIRST);
 
     /**
-     * Whether traffic returns from a backup to a recovered target automatically. If false, a failed target stays
-     * drained until the operator runs {@code weir undrain}.
+     * Whether traffic returns from a backup to a recovered target automatically. If false, a target that a backup has
+     * replaced stays drained until the operator runs {@code weir undrain}, or until no backup is available.
      */
     public static final ProxyOption<Boolean> FAILBACK = new ProxyOption<>("failback", true);
 

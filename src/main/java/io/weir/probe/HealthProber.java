@@ -126,7 +126,8 @@ public final class HealthProber implements AutoCloseable {
             if (!other.equals(probe)) {
                 track = track.under(other.check());
             }
-            // Store the new probe even if it equals the old one, which would keep an outdated Proxy object in memory.
+            // Store the new probe even if it equals the old one. The old probe would keep an outdated Proxy object in
+            // memory.
             probe = other;
         }
     }

@@ -183,8 +183,8 @@ final class PerDatagramFeatureRows {
                             false,
                             true)));
                     script.setModes(Mode.FULL_NAT.modes.withPorts(1000));
-                    // For a target in the VIP's subnet, the NAT source would be the VIP. Pick a target in another
-                    // subnet, so that the source is the host's own address.
+                    // Pick a target outside the VIP's subnet, so that NAT chooses the host's own address as the source.
+                    // In this test, that address is also the VIP.
                     socket.setPool(ROUND_ROBIN, LOW_MTU_TARGET);
                     Packet datagram = socket.datagram().withDestination(host, VIP.port());
                     byte[] first = script.path()

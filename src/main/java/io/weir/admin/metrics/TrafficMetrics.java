@@ -171,7 +171,10 @@ final class TrafficMetrics {
         bytes.add(row[3], reverse);
     }
 
-    /** Merges two maps. If both have a key, the value from {@code later} is used. */
+    /**
+     * Merges two maps. If both have a key, the value from {@code later} is used. Map.copyOf() makes the result use less
+     * memory.
+     */
     private static <S> Map<S, long[]> union(Map<S, long[]> earlier, Map<S, long[]> later) {
         if (earlier.isEmpty()) {
             return later;

@@ -17,7 +17,8 @@ import java.util.stream.Collectors;
  * Decides which health reports to trust. A peer's check result is trusted only while that peer is alive and still
  * checks the target. An operator's reports are always trusted.
  *
- * <p>Older Weir versions lack these rules, and always trust the latest check result.
+ * <p>Older Weir versions lack these rules, and always trust the latest check result. They also report circuit breakers
+ * that were opened by failed checks.
  */
 final class HealthTrust {
 

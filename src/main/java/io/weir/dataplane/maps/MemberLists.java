@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 final class MemberLists implements AutoCloseable {
 
     /**
-     * Each Maglev table has a list of its targets. The list has room for one entry per this many slots of the table.
+     * A Maglev table can have a list of its targets. The list has room for one entry per this many slots of the table.
      */
     private static final int SLOTS_PER_ENTRY = 16;
 

@@ -102,7 +102,7 @@ final class PeriodicCounts {
     }
 
     /**
-     * Counts each target's open connections. When a listener changes, its proxy gets a new id, but open connections
+     * Counts each target's open connections. When a listener changes, its proxy may get a new id, but open connections
      * keep the old id. So connections with an unknown proxy id count too.
      */
     private Map<ProxyTarget, Long> connections(Collection<ProxyTarget> targets, Ids ids) {

@@ -92,7 +92,8 @@ public record Hooks(Set<String> replies) {
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // If a target has a loopback address, attach to lo, but only if a proxy translates between IPv4 and IPv6.
+        // If a target has a loopback address, attach to lo, but only if a proxy translates between IPv4 and IPv6. Flows
+        // taken over from a peer never go to a loopback address.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }
