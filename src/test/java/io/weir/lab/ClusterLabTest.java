@@ -333,15 +333,16 @@ class ClusterLabTest {
             failHost(2);
             restart(1);
             assertThat(replicaCount(1)).isGreaterThanOrEqualTo(2);
+            int promoted = get(1, "cluster/status").at("/sync/promoted").asInt();
             routeThrough(node(1));
             assertThat(active.request()).isEqualTo("web1");
             Await.until(
                     "the takeover is counted",
-                    () -> get(1, "cluster/status").at("/sync/promoted").asInt() == 1);
+                    () -> get(1, "cluster/status").at("/sync/promoted").asInt() == promoted + 1);
 
             Await.until("lb-1 has taken over the other flows", Duration.ofSeconds(60), () -> replicaCount(1) == 0);
             assertThat(idle.request()).isEqualTo("web1");
-            assertThat(get(1, "cluster/status").at("/sync/promoted").asInt()).isEqualTo(1);
+            assertThat(get(1, "cluster/status").at("/sync/promoted").asInt()).isEqualTo(promoted + 1);
         }
     }
 
