@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.platform.commons.annotation.Testable;
@@ -58,6 +59,14 @@ class RunnerTest {
                 .contains("no test ran for 'RunnerTest#typo'", "'RunnerTest$Typo'", "'#is_excluded_by_tag'")
                 .doesNotContain("#passes")
                 .endsWith("\n1 passed, 0 failed, 0 skipped\n");
+    }
+
+    @Test
+    void a_parameterized_class_can_be_selected_by_name() throws Exception {
+        Report report = run("RunnerTest$Parameterized", Parameterized.class);
+
+        assertThat(report.printSummary(true)).isTrue();
+        assertThat(output.toString(StandardCharsets.UTF_8)).endsWith("\n2 passed, 0 failed, 0 skipped\n");
     }
 
     @Test
@@ -141,6 +150,15 @@ class RunnerTest {
 
     @Tag("lab")
     static class Lab {}
+
+    @ParameterizedClass
+    @CsvSource({"1", "2"})
+    record Parameterized(int number) {
+        @Test
+        void passes() {
+            assertThat(number).isPositive();
+        }
+    }
 
     // The sample test classes below are tagged "alone", so they run one after the other in the same worker JVM. The
     // class Crashing halts that JVM, which forces the runner to start a new one.

@@ -90,6 +90,12 @@ public final class Worker implements TestExecutionListener {
         plan.getRoots().forEach(this::reportMatchedNames);
     }
 
+    /** JUnit registers the methods of a parameterized class only while the class runs. */
+    @Override
+    public void dynamicTestRegistered(TestIdentifier test) {
+        reportMatchedNames(test);
+    }
+
     private void reportMatchedNames(TestIdentifier test) {
         if (test.getSource().orElse(null) instanceof MethodSource method) {
             for (Selection.Name name : selection.included()) {
