@@ -110,7 +110,7 @@ public final class DataPath implements AutoCloseable {
         if (!pooling.equals(Pooling.NONE)) {
             pooling.write(objects);
         }
-        tables.buckets(setup.buckets());
+        tables.setBucketCount(setup.buckets());
         tables.setLimits(setup.limits());
     }
 

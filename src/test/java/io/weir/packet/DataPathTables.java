@@ -67,7 +67,7 @@ public final class DataPathTables implements AutoCloseable {
     }
 
     /** Sets the number of buckets of the flow table. */
-    void buckets(int count) {
+    void setBucketCount(int count) {
         bucketCount = count;
     }
 
@@ -153,7 +153,7 @@ public final class DataPathTables implements AutoCloseable {
     /** Lets time pass by moving all times in the tables into the past. */
     public void age(double seconds) {
         long jiffies = (long) (seconds * Setup.HZ);
-        withExpiryPaused(() -> buckets((index, bucket) -> {
+        withExpiryPaused(() -> forEachBucket((index, bucket) -> {
             forEachInBucket(index, bucket, record -> age(record, jiffies));
             map(MapShape.FLOWS).put(index, bucket);
         }));
@@ -224,7 +224,7 @@ public final class DataPathTables implements AutoCloseable {
 
     /** Empties only the flow table. */
     void clearFlows() {
-        buckets((index, bucket) -> map(MapShape.FLOWS).put(index, bucket.fill((byte) 0)));
+        forEachBucket((index, bucket) -> map(MapShape.FLOWS).put(index, bucket.fill((byte) 0)));
     }
 
     /** Ends the flow with this client-side key, as an operator would. Returns whether the flow existed. */
@@ -277,7 +277,7 @@ public final class DataPathTables implements AutoCloseable {
     }
 
     /** Visits a copy of each bucket that is not all zero. */
-    private void buckets(BiConsumer<Integer, MemorySegment> consumer) {
+    private void forEachBucket(BiConsumer<Integer, MemorySegment> consumer) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = arena.allocate(JAVA_INT);
             MemorySegment bucket = FlowAbi.FlowBucket.LAYOUT.allocate(arena);
@@ -304,7 +304,7 @@ public final class DataPathTables implements AutoCloseable {
     }
 
     private void forEachRecord(Consumer<StoredRecord> consumer) {
-        buckets((index, bucket) -> forEachInBucket(index, bucket, consumer));
+        forEachBucket((index, bucket) -> forEachInBucket(index, bucket, consumer));
     }
 
     private static void backdate(Field field, MemorySegment struct, long jiffies) {

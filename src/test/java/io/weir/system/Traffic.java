@@ -93,7 +93,7 @@ final class Traffic implements AutoCloseable {
             }
             if (!kind.isLongLived()) {
                 shortLivedKinds.add(kind);
-            } else if (open(service, kind) < LONG_LIVED_PER_KIND) {
+            } else if (countOpen(service, kind) < LONG_LIVED_PER_KIND) {
                 open(plan(service, kind, pickRandom(clients(service))));
             }
         }
@@ -107,7 +107,7 @@ final class Traffic implements AutoCloseable {
         open(plan(service, useTcpInstead ? Kind.CLIENT_CLOSES : kind, pickRandom(clients)));
     }
 
-    private long open(Service service, Kind kind) {
+    private long countOpen(Service service, Kind kind) {
         return site.history
                 .connections()
                 .filter(connection -> connection.plan.service() == service

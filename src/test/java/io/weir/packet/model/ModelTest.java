@@ -71,7 +71,7 @@ class ModelTest {
                         Random random = Seed.random(seed + sequences);
                         boolean lowCapacity = random.nextInt(4) == 0;
                         path.setPoisoned(lowCapacity);
-                        execute(path, lowCapacity ? SMALL_CAPACITY : LARGE_CAPACITY, random);
+                        runSequence(path, lowCapacity ? SMALL_CAPACITY : LARGE_CAPACITY, random);
                         sequences++;
                     }
                 }
@@ -85,7 +85,7 @@ class ModelTest {
         assertThat(evicted).isPositive();
     }
 
-    private void execute(DataPath path, int capacity, Random random) {
+    private void runSequence(DataPath path, int capacity, Random random) {
         boolean singleBucket = random.nextInt(4) == 0;
         TrafficGenerator generator = new TrafficGenerator(random, singleBucket);
         RandomSetups setups = new RandomSetups(random);
@@ -116,7 +116,7 @@ class ModelTest {
                 TrafficGenerator.PeerUpdate update = generator.nextPeerUpdate();
                 lastInput = () -> "\n" + update;
                 if (model.applyPeerUpdate(update)) {
-                    execute(path.replicas(), update);
+                    applyPeerUpdate(path.replicas(), update);
                 }
             } else {
                 checkNextPacket(path, model, generator, xdp, random, context);
@@ -129,7 +129,7 @@ class ModelTest {
         promoted += model.state.counters().reasons().getOrDefault(Reason.PROMOTED, 0L);
     }
 
-    private static void execute(KernelReplicaTable replicas, TrafficGenerator.PeerUpdate update) {
+    private static void applyPeerUpdate(KernelReplicaTable replicas, TrafficGenerator.PeerUpdate update) {
         Tables.Key key = PeerFlows.key(update.flow());
         switch (update.type()) {
             case PUT -> replicas.put(update.owner(), List.of(update.flow()));
