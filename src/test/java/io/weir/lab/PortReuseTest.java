@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 /** Runs {@link PortChurn} for three minutes. {@link TwoArmTest} has a short version. */
 @LabTest
 @Tag("slow")
+@Tag("alone") // the clients need the CPUs to reach their connection rate
 class PortReuseTest {
 
     @Test
