@@ -84,8 +84,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void the_commit_time_is_readable_when_another_user_owns_the_checkout(@TempDir Path directory)
-            throws Exception {
+    void the_commit_time_is_readable_when_another_user_owns_the_checkout(@TempDir Path directory) throws Exception {
         assumeTrue(LauncherTest.isRoot(), "chown requires root");
         String script = COMMIT_FUNCTION + """
                 unset SUDO_UID; export HOME=$1

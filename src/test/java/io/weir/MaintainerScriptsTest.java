@@ -192,8 +192,7 @@ class MaintainerScriptsTest {
 
     @ParameterizedTest
     @CsvSource({"'', true", "';; ', false"})
-    void package_removal_uses_the_configured_pin_path(String linePrefix, boolean isHonored)
-            throws Exception {
+    void package_removal_uses_the_configured_pin_path(String linePrefix, boolean isHonored) throws Exception {
         Path pins =
                 Files.createDirectories(root.resolve("sys/fs/bpf/other/links")).getParent();
         Files.writeString(root.resolve("etc/weir/weir.edn"), linePrefix + ":pin-path \"" + pins + "\"\n");

@@ -88,8 +88,7 @@ class SetupUndoTest extends SwitchoverFixture {
             {:proxies [] :settings {:revisions true}}                                 | revisions running standby state
             {:proxies                                                                 | revisions running standby state
             """)
-    void undoing_a_setup_renames_obsolete_state_files(String originalConfig, String keptFiles)
-            throws IOException {
+    void undoing_a_setup_renames_obsolete_state_files(String originalConfig, String keptFiles) throws IOException {
         write("weir/weir.edn", originalConfig);
         switchOver("--peer", "192.0.2.252", "--shared");
         Path state = etc.resolve("state");

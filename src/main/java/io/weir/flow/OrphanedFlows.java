@@ -78,8 +78,7 @@ final class OrphanedFlows {
                 claim(owner, _ -> true);
                 absentPeers.put(owner, new AbsentPeer(true, absent.triesLeft() - 1, now + ABSENCE_NANOS));
                 if (absent.triesLeft() == 1) {
-                    replicas.removeAll(
-                            owner); // give up on the remaining flows
+                    replicas.removeAll(owner); // give up on the remaining flows
                 }
             } else {
                 divide(owner, peers, now);

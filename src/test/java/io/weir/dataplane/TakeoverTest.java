@@ -52,8 +52,7 @@ class TakeoverTest extends TakeoverFixture {
     @ParameterizedTest(name = "another {0}, {1}")
     @CsvSource({"SIZE, TC", "SIZE, NATIVE", "ABI, TC"})
     @Tag("slow")
-    void flows_survive_a_crash_during_a_resize_or_upgrade(Change change, XdpMode mode)
-            throws Exception {
+    void flows_survive_a_crash_during_a_resize_or_upgrade(Change change, XdpMode mode) throws Exception {
         crashAfterEachStep(change, mode);
     }
 

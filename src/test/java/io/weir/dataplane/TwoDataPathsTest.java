@@ -85,8 +85,7 @@ class TwoDataPathsTest {
 
     @ParameterizedTest
     @EnumSource(TcHook.Kind.class)
-    void two_weir_instances_cannot_share_an_interface(TcHook.Kind kind)
-            throws Exception {
+    void two_weir_instances_cannot_share_an_interface(TcHook.Kind kind) throws Exception {
         attach(0, "front0", kind);
         inNamespace("lb", () -> {
             try (KernelDataplane second = openWithTargets(1, kind)) {

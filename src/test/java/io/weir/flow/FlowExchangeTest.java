@@ -279,8 +279,7 @@ class FlowExchangeTest {
     @Test
     void replication_recovers_from_a_link_that_broke_in_one_direction() {
         nodes.run(Duration.ofSeconds(1));
-        node2.exchange.onLinkDown(
-                node1.id); // node2 can no longer send to node1
+        node2.exchange.onLinkDown(node1.id); // node2 can no longer send to node1
         node1.open(1);
         nodes.run(Duration.ofMillis(10));
         assertThat(nodes.status(node1).unprotected()).isEqualTo(1);

@@ -97,8 +97,7 @@ class TranslatedFlowsTest {
         nodes.run(SETTLE_TIME);
         node1.tables.onEvent((_, _) -> {});
         FlowRoute changedRoute = open(1, Flows.numbered(1), 2002, false);
-        nodes.relink(
-                node1, noSpliceNode); // makes node1 recompute its checksums
+        nodes.relink(node1, noSpliceNode); // makes node1 recompute its checksums
         nodes.run(LockstepCluster.DIGEST_INTERVAL.multipliedBy(2));
 
         assertThat(node2.tables.route(LockstepCluster.key(1))).contains(changedRoute);

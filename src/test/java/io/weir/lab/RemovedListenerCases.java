@@ -24,8 +24,7 @@ abstract class RemovedListenerCases {
 
     @ParameterizedTest
     @ValueSource(strings = {"removed", "moved"})
-    void open_connections_survive_the_removal_of_their_listener(String change)
-            throws Exception {
+    void open_connections_survive_the_removal_of_their_listener(String change) throws Exception {
         String oldConfig = node.config(control.targets(100));
         String newConfig = change.equals("moved")
                 ? oldConfig.replace("\"front\"", "\"back1\"")

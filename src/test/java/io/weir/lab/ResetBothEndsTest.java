@@ -128,8 +128,7 @@ class ResetBothEndsTest {
     @ParameterizedTest
     @CsvSource({"generic, client", "tc, server"})
     @Order(2)
-    void a_trace_shows_both_rsts_when_a_connection_times_out(String xdpMode, String respondingEnd)
-            throws IOException {
+    void a_trace_shows_both_rsts_when_a_connection_times_out(String xdpMode, String respondingEnd) throws IOException {
         configure(PROXIES, xdpMode);
         boolean isClient = respondingEnd.equals("client");
         Host mutedHost = isClient ? server : client;

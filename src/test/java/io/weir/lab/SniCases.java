@@ -176,7 +176,8 @@ abstract class SniCases {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void the_connection_list_shows_the_new_sni_route_when_a_client_reconnects_from_the_same_port(String vip) throws Exception {
+    void the_connection_list_shows_the_new_sni_route_when_a_client_reconnects_from_the_same_port(String vip)
+            throws Exception {
         assertThat(routeOf(vip, clientHello("Exact.A.test.", 0))).contains("exact.a.test");
         assertThat(routeOf(vip, clientHello("a.test", 0))).isEmpty();
         assertThat(routeOf(vip, clientHello("other.a.test", 16_300))).contains("*.a.test");

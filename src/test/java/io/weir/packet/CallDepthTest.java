@@ -25,6 +25,7 @@ class CallDepthTest {
 
     /** The allowed stack size. It is below the verifier's limit, to leave room for new code and other compilers. */
     private static final int MAX_BYTES = 384;
+
     private static final int MAX_FRAMES = 6;
 
     /** Before Linux 6.9, the verifier rounds each stack frame, even an empty one, up to a multiple of this size. */

@@ -230,8 +230,7 @@ class HealthChecksTest {
         "[2001:db8::9],    8443, [2001:db8::9],    2001:db8::9",
         "[2001:db8::9]:1,  8443, [2001:db8::9]:1,  2001:db8::9"
     })
-    void the_tls_server_name_omits_the_port(
-            String host, int port, String header, String peer) {
+    void the_tls_server_name_omits_the_port(String host, int port, String header, String peer) {
         Probe probe =
                 new Probe(Endpoint.of("10.0.0.1", port), check(Type.HTTPS, "/", Optional.of(host), Optional.empty()));
         assertThat(probe.hostHeader()).isEqualTo(header);

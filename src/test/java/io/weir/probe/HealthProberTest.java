@@ -131,7 +131,8 @@ class HealthProberTest {
 
     @ParameterizedTest(name = "interval {0} ms, timeout {1} ms, threshold {2}")
     @CsvSource({"1000,1000,1", "1000,100,3", "2000,2000,3", "10000,3000,3", "1500,700,10"})
-    void a_dead_target_is_reported_as_unhealthy_within_the_maximum_detection_time(int intervalMs, int timeoutMs, int threshold) {
+    void a_dead_target_is_reported_as_unhealthy_within_the_maximum_detection_time(
+            int intervalMs, int timeoutMs, int threshold) {
         // The prober must detect the dead target within (interval * threshold + timeout) milliseconds.
         Random random = new Random(intervalMs + threshold);
         for (int round = 0; round < 40; round++) {

@@ -42,8 +42,7 @@ class HistoryCheckerTest {
 
     @ParameterizedTest(name = "ended after {0} s, by a reset: {1}")
     @CsvSource({"4.9, true, true", "5.1, true, false", "5.1, false, true"})
-    void the_checker_detects_an_incorrect_idle_timeout(
-            double idleSeconds, boolean wasReset, boolean isViolation) {
+    void the_checker_detects_an_incorrect_idle_timeout(double idleSeconds, boolean wasReset, boolean isViolation) {
         Connection connection = addConnection(Feature.RESET_IDLE, Kind.IDLE);
         connection.lastExchangeAt = 1;
         connection.clientEndedAt = 1 + idleSeconds;

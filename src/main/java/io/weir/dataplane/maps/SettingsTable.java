@@ -1,6 +1,5 @@
 package io.weir.dataplane.maps;
 
-import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.NodeAbi;

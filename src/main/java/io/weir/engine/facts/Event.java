@@ -1,7 +1,6 @@
 package io.weir.engine.facts;
 
 import io.weir.engine.Conditions;
-import io.weir.engine.RefusedException;
 import io.weir.engine.Tally;
 import io.weir.model.Cidr;
 import io.weir.model.ControlPlane.RateLimits;

@@ -128,8 +128,7 @@ class ConnectionPrinterTest {
 
     @ParameterizedTest
     @CsvSource({"404, true", "429, false", "500, false", "503, false"})
-    void listing_connections_falls_back_to_the_older_api_on_404(int status, boolean fallsBack)
-            throws IOException {
+    void listing_connections_falls_back_to_the_older_api_on_404(int status, boolean fallsBack) throws IOException {
         HttpServer node = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         try (AdminFixture fixture = new AdminFixture()) {
             fixture.flows.add(3);

@@ -153,8 +153,7 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"--mode dsr, true", "--mode dsr --bgp 10.0.0.254, true", "--gateway 10.0.0.254, false"})
-    void joining_a_dsr_cluster_suggests_the_command_that_prepares_the_backends(
-            String options, boolean expectsHint) {
+    void joining_a_dsr_cluster_suggests_the_command_that_prepares_the_backends(String options, boolean expectsHint) {
         assertThat(setup(("--peer 10.0.0.252 --shared --yes " + options).split(" ")))
                 .isZero();
         services.joinReply = Optional.of("key\0" + services.writtenFiles.get(etc.resolve("weir/weir.edn")));

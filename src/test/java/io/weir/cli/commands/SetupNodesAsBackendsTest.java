@@ -57,8 +57,7 @@ class SetupNodesAsBackendsTest extends SetupFixture {
         "--mode full-nat --bgp 192.0.2.254 -t 192.0.2.1, without --bgp",
         "--mode full-nat -t 127.0.0.1,                   cannot reach the backend 127.0.0.1"
     })
-    void setup_refuses_local_backends_in_unsupported_modes(
-            String options, String error) {
+    void setup_refuses_local_backends_in_unsupported_modes(String options, String error) {
         assertThat(setup("--vip 192.0.2.80 --peer 192.0.2.2 " + options)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains(error);
         assertThat(services.writtenFiles).isEmpty();

@@ -115,8 +115,8 @@ class KeyFileFormatsTest {
                 "rsa.crt | rsa.crt | the TLS key DIR/rsa.crt has no 'BEGIN PRIVATE KEY': name the PEM file that has the key",
                 "rsa.crt | old.key | the TLS key DIR/old.key has no 'BEGIN PRIVATE KEY': convert it with openssl pkcs8 -topk8 -nocrypt -in DIR/old.key",
             })
-    void tls_file_errors_include_the_config_line_number(
-            String certificate, String key, String expectedMessage) throws IOException {
+    void tls_file_errors_include_the_config_line_number(String certificate, String key, String expectedMessage)
+            throws IOException {
         Path config = writeConfig(
                 ":admin-api {:enabled true\n :tls {:cert \"DIR/" + certificate + "\" :key \"DIR/" + key + "\"}}");
 

@@ -156,8 +156,7 @@ class ImportTest extends ImportFixture {
             - frontend f¶bind 192.0.2.80:80¶use_backend c if { src 10.1.0.0/16 }¶default_backend b¶backend b¶server a 10.0.0.1¶backend c¶server a [2001:db8::1]:80 => :cross-family true :source-routes
             - virtual_server 2001:db8::80 80 {¶protocol TCP¶lb_kind FNAT¶real_server 10.0.0.1 80¶} => :mode :full-nat :cross-family true
             """)
-    void the_import_preserves_the_ip_versions_of_a_listener(String input, String expected)
-            throws Exception {
+    void the_import_preserves_the_ip_versions_of_a_listener(String input, String expected) throws Exception {
         Import imported = importRow(input);
 
         assertThat(Imports.singleLine(imported)).contains(expected);

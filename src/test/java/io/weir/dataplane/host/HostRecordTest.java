@@ -56,8 +56,8 @@ class HostRecordTest {
         "../kernel/core_pattern, 1, false",
         "/etc/passwd, 0, false"
     })
-    void a_saved_sysctl_is_loaded_only_if_it_has_a_supported_name_and_a_valid_value(String setting, String value, boolean isAccepted)
-            throws IOException {
+    void a_saved_sysctl_is_loaded_only_if_it_has_a_supported_name_and_a_valid_value(
+            String setting, String value, boolean isAccepted) throws IOException {
         assertThat(record("sysctl\t" + setting + "\t" + value).has(Sysctls.KIND, setting))
                 .isEqualTo(isAccepted);
     }

@@ -69,8 +69,8 @@ class FirewallTest {
                 "accept |        | ip saddr 10.0.0.1 drop",
                 "accept | drops  | goto closed"
             })
-    void a_chain_is_reported_only_if_it_definitely_drops_the_packet(
-            String policy, String result, String rule) throws Exception {
+    void a_chain_is_reported_only_if_it_definitely_drops_the_packet(String policy, String result, String rule)
+            throws Exception {
         String text = rule.endsWith(" accepts it") ? "" : rule + ";";
         NAMESPACES.run(
                 "lb",

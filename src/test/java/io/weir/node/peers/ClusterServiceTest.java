@@ -57,8 +57,8 @@ class ClusterServiceTest {
             assertThat(excluded(first, second).map(ClusterService::syncBlocker))
                     .singleElement()
                     .satisfies(reason -> assertThat(reason)
-                            .hasValueSatisfying(text ->
-                                    assertThat(text).contains("takes no part", subnetPrefix, "has the same name as this node")));
+                            .hasValueSatisfying(text -> assertThat(text)
+                                    .contains("takes no part", subnetPrefix, "has the same name as this node")));
         }
     }
 

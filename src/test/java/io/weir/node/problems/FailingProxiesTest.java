@@ -179,8 +179,7 @@ class FailingProxiesTest {
         // raise the alert.
         recordFailures(3, Failure.UNANSWERED, 4);
         assertThat(problemsAt(35)).isEmpty();
-        recordFailures(
-                3, Failure.REFUSED, 36); // 33 s after the failover, failures count again
+        recordFailures(3, Failure.REFUSED, 36); // 33 s after the failover, failures count again
         assertThat(problemsAt(37)).hasSize(1);
     }
 

@@ -18,7 +18,8 @@ class KeepalivedFileTest {
     @ValueSource(
             strings = {"authentication {\n auth_pass it's }", "notify '/bin/echo }'", "include", "include missing.conf"
             })
-    void the_vips_are_found_even_if_the_keepalived_file_has_unusual_lines(String line, @TempDir Path directory) throws IOException {
+    void the_vips_are_found_even_if_the_keepalived_file_has_unusual_lines(String line, @TempDir Path directory)
+            throws IOException {
         Path file = Files.writeString(directory.resolve("keepalived.conf"), """
                 vrrp_instance web {
                     %s

@@ -156,8 +156,7 @@ class ExplainerTest {
             192.0.2.80  | :source-addresses ["192.0.2.80"]                                | is the same on all nodes
             192.0.2.251 | :source-networks ["10.9.0.0/28"]                                | end when routers send them to another node
             """)
-    void the_failover_explanation_depends_on_the_source_address(
-            String source, String settings, String text) {
+    void the_failover_explanation_depends_on_the_source_address(String source, String settings, String text) {
         assertThat(new Node(FULL_NAT, BGP + CLUSTER + settings).explain("failover", TCP, CLIENT, Choice.HASH, source))
                 .singleElement()
                 .asString()
