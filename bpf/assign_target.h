@@ -17,9 +17,7 @@
  * tries succeed 70% of the time.
  */
 #define OTHER_SLOTS 128
-/*
- * If none of the Maglev slots tried has a usable target, Weir tries up to this many entries of the group's target list.
- */
+/* How many entries of the group's target list to try as a last resort, after the Maglev slots. */
 #define OTHER_MEMBERS 16
 
 #define NO_TARGET -1

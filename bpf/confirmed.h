@@ -119,8 +119,8 @@ static __always_inline bool needs_new_selection(const struct flow *flow, const s
 	const struct settings *settings = settings_find();
 
 	/*
-	 * Select a target again if the listener uses features such as retries, round robin or connection limits.
-	 * Sending a reconnecting client to its previous target would bypass them.
+	 * Reusing the client's previous target would bypass features such as retries, round robin and connection
+	 * limits.
 	 */
 	return flow->flags & FLOW_RESET && service && (service->retries || is_pooled(service, settings));
 }
@@ -152,7 +152,7 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	/* A SYN that Weir generated for SNI routing is only a retransmission here, and opens no new connection. */
+	/* Weir's own SYN proxy has retransmitted this SYN to the target, so skip the checks for a new connection. */
 	if (hook_made_syn())
 		return STEP_TRANSLATE;
 	service = listener_find(&scratch->packet);
@@ -221,8 +221,8 @@ static __always_inline bool yields_to_own_server(hook_context *context, struct s
 	    !is_for_own_server(context, &scratch->packet))
 		return false;
 	/*
-	 * A SYN starts a new connection, so end the old flow. Any other packet means that a peer now forwards this
-	 * connection. Let our flow go idle, so that the peer can become its owner.
+	 * A SYN starts a new connection, so end the old flow. Otherwise just let the flow go idle, so that the peer
+	 * that now forwards the connection can take it over.
 	 */
 	if (opens)
 		confirmed_change(scratch, ON_END, 0);
@@ -268,8 +268,8 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 /*
  * Whether a reply belongs to a new connection that reuses this flow's addresses and ports.
  *
- * A client's new SYN does not end the old flow, because the SYN may be forged. So replies with data belong to the old
- * flow until the target closes it.
+ * Until the target has closed the old connection, only a SYN-ACK or RST can belong to the new one. This rule keeps a
+ * forged SYN from diverting the old connection's data.
  */
 static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch, const struct flow *flow)
 {
@@ -328,9 +328,8 @@ __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 		return refuse(scratch, REASON_HEADER_PENDING);
 	}
 	/*
-	 * An unexpected SYN-ACK suggests that the target has lost the connection, so the code above blocks the client
-	 * with FLOW_RESET. But the SYN-ACK may have been just a late duplicate, so a normal reply from the target lifts
-	 * the block.
+	 * If the target keeps sending normal replies, track_data() clears FLOW_RESET, which unblocks the client.
+	 * Without this, a late duplicate of the SYN-ACK would block a healthy connection forever.
 	 */
 	if (!(flow->flags & FLOW_RESET) || packet->tcp_flags & TCP_RST)
 		return STEP_TRACK_CONFIRMED_REPLY;

@@ -39,9 +39,9 @@ static __always_inline bool is_unrelated_reply(hook_context *context, struct pac
 	if (is_syn(packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz)
 		return true;
 	/*
-	 * At the egress hook, the reply comes from a target on this host. It may belong to a connection that another
-	 * node forwarded, so treat it as unrelated. A wrong guess costs little, because this hook could not answer the
-	 * target with an RST anyway.
+	 * A target on this host may be replying to a newer connection that another node forwarded, so let the reply
+	 * pass. Matching it to the deleted flow would gain little, because the egress hook cannot send the target an
+	 * RST.
 	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;

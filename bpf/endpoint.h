@@ -66,8 +66,9 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether a local server's reply must be sent unchanged, because it will be translated later on its path. In plain NAT,
- * we assume that this host's gateway is the peer that holds the VIP and translates the reply.
+ * Whether a local server's reply must be sent unchanged, because it will be translated later on its path. For example,
+ * a peer's plain NAT flow may end at a server on this host. If the reply leaves through a gateway, we assume that the
+ * gateway is that peer.
  *
  * "scratch" must hold the reply's flow and rewrite.
  */
@@ -105,8 +106,8 @@ static __always_inline bool is_for_own_server_inline(hook_context *context, cons
 	if (settings_find()->no_server_macs)
 		return false;
 	/*
-	 * A DSR backend has the VIP as a local address, so its own packets to the VIP never reach the network. If this
-	 * packet has a backend's source MAC, that backend must also run Weir, and has already balanced the packet.
+	 * Check whether Weir on another backend forwarded this packet. The source MAC is enough to tell, because a
+	 * backend's own traffic to the VIP is delivered locally and never reaches the network.
 	 */
 	__builtin_memcpy(key.vip, packet->key.destination, sizeof(key.vip));
 	__builtin_memcpy(key.mac, ethernet->h_source, sizeof(key.mac));

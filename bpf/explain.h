@@ -143,8 +143,8 @@ __noinline bool assign_unless_in_conflict(struct scratch *scratch, __u32 index)
 }
 
 /*
- * Predicts which target a new flow gets instead, if using the selected target would conflict with an existing flow. Two
- * flows conflict if their replies would look the same.
+ * Predicts whether a new flow would conflict with an existing flow, and if so, which other target it would get. Two
+ * flows conflict if their replies would have the same addresses and ports.
  */
 __noinline enum reason explain_conflict(struct scratch *scratch)
 {

@@ -12,8 +12,8 @@
 /*
  * How often the slow path refreshes a flow record in :per-datagram mode.
  *
- * The refresh also ends any ordinary flow that the client still has from before the mode was enabled. In plain NAT,
- * that flow might otherwise never expire, because the target's replies keep matching it.
+ * The refresh also cleans up after a listener is switched to this mode, by ending the client's old flow. In plain NAT,
+ * the target's replies could otherwise keep the old flow alive forever.
  */
 #define RENEWALS_PER_SECOND 4
 
@@ -28,8 +28,8 @@ static __always_inline __u64 record_summary(const struct flow *flow)
 }
 
 /*
- * Loads a datagram's flow record into "entry". The caller first fills "entry" with the values that it expects. Returns
- * false if the record is missing, different or stale.
+ * Looks up a datagram's flow record. On input, "entry" holds the expected record; on success, it holds the stored one.
+ * Returns false if the stored record is missing, is stale, or differs from the expected one.
  */
 static __always_inline bool read_datagram_record(struct flow_entry *entry, const struct settings *settings)
 {

@@ -42,7 +42,7 @@ static __always_inline bool has_cached_hop(union hop_words *to_client, const str
 	return target_hop_is_fresh(counters, settings, now);
 }
 
-/* Whether a multi-buffer packet is not truncated, and the outgoing interface supports such packets. */
+/* A multi-buffer packet can be sent if it is complete and the outgoing interface supports multi-buffer XDP. */
 __noinline bool can_send_multi_buffer(hook_context *context, __u32 bytes, __u32 interface)
 {
 	return ETH_HLEN + bytes <= hook_length(context) && interface_has(interface, LINK_SCATTERED);
@@ -180,10 +180,9 @@ static __always_inline __s64 translate_in_place(struct packet *packet, void *fra
 }
 
 /*
- * Whether the flow record is still valid after a lock-free read.
+ * Validates a lock-free read of a flow record. See flow_is_unchanged() for how to compute "digest".
  *
- * The caller must compute "digest" from the fields that it has read. This data dependency makes the CPU finish those
- * reads before the check. The digest may omit the target, mode and tunnel fields, which this function covers.
+ * The caller can leave the target, mode and tunnel fields out of the digest, because this function adds them.
  */
 static __always_inline bool found_is_unchanged(const struct found_flow *found, __u64 digest)
 {

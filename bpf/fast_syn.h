@@ -96,8 +96,8 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	entry = &scratch->entry;
 	packet = &scratch->packet;
 	/*
-	 * Prefetch the flow's bucket early. A node that uses full NAT (port_sets != 0) prefetches after the listener
-	 * lookup instead, which is faster for full NAT.
+	 * Prefetch the flow's bucket as early as possible. Full NAT is the exception: it is faster if
+	 * choose_first_port() prefetches the bucket together with the port set.
 	 */
 	if (!settings->port_sets)
 		prefetch_home_bucket(entry);

@@ -107,8 +107,8 @@ __noinline bool quote_select_target(hook_context *context, struct scratch *scrat
 	if (service && (mode_needs_no_record(service) || service->flags & SERVICE_PER_DATAGRAM)) {
 		scratch->service = *service;
 		/*
-		 * With :per-datagram, we do not know which target caused this ICMP error. So select a target as for a
-		 * datagram. If the error keeps occurring, it eventually reaches the right target.
+		 * With :per-datagram, we cannot tell which target this ICMP error is for, so load-balance it like a
+		 * client's datagram. If the error keeps occurring, it eventually reaches the right target.
 		 */
 		is_found =
 			!assign_target(scratch, settings) &&

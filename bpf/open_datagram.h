@@ -53,8 +53,8 @@ __noinline bool find_datagram_record(struct scratch *scratch)
 /*
  * Stores a datagram's flow, without source NAT.
  *
- * If a client socket reaches one target through two VIPs, Weir cannot tell which VIP a reply belongs to. All replies
- * then get the same VIP as their source address.
+ * Limitation: if a client socket reaches one target through two VIPs, Weir cannot tell the replies apart. It sends all
+ * of that target's replies from the most recently used VIP.
  */
 static __always_inline enum step insert_datagram_record(struct flow_entry *entry)
 {
@@ -63,10 +63,7 @@ static __always_inline enum step insert_datagram_record(struct flow_entry *entry
 	/* A reply must match only one record, so remove any old record with the same reply addresses and ports. */
 	if (id >= 0)
 		remove_duplicate(id, flow_word(&entry->flow));
-	/*
-	 * An older flow without :per-datagram may have the same reply addresses and ports. It keeps getting the
-	 * replies.
-	 */
+	/* Forward the datagram even if its record conflicts with an ordinary UDP flow. Replies then match that flow. */
 	return record_insert(entry) == INSERT_NO_SPACE ? STEP_REFUSE : STEP_TRANSLATE;
 }
 

@@ -58,8 +58,8 @@ static __always_inline void note_repeated_syn(struct flow_entry *entry)
 }
 
 /*
- * Whether the packet repeats the first packet of a half-open flow, as a retransmitted SYN does. If so, loads that flow
- * into scratch->entry.
+ * Whether the new flow duplicates an existing flow, for example because the client retransmitted its SYN. If so, loads
+ * the existing flow into scratch->entry.
  */
 __noinline bool find_repeated_open(struct scratch *scratch)
 {
@@ -151,8 +151,8 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 	if (served && !taken && !(entry->flow.answered & ANSWERED_DIRECT) && !is_retry_due(scratch, settings))
 		return STEP_TRACK_UNCONFIRMED_REQUEST;
 	/*
-	 * ANSWERED_DIRECT, tested above, means that this client port had a direct connection to the target. That
-	 * connection may have ended by now, so the flag is no reason to refuse the packet.
+	 * A port collision with a direct client-to-target connection (ANSWERED_DIRECT) is no reason to refuse the
+	 * packet, because that connection may have ended by now.
 	 */
 	scratch->reason = taken ? REASON_REPLY_TAKEN : served || !is_syn(packet) ? REASON_NONE : REASON_NO_TARGET;
 	if (movable)

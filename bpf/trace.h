@@ -84,10 +84,7 @@ __noinline bool trace_find_flow(struct scratch *scratch, enum direction directio
 	return true;
 }
 
-/*
- * Fills in the trace's client and listener for a client's packet that has no flow. Returns false if there is no
- * listener.
- */
+/* For a packet without a flow, fills in the trace from the matching listener. Returns false if none matches. */
 __noinline bool trace_find_listener(struct scratch *scratch)
 {
 	const struct service *service = scratch ? listener_find(&scratch->packet) : NULL;
@@ -139,10 +136,10 @@ __noinline bool trace_matches(bool is_handled)
 }
 
 /*
- * Adds a reason code to the trace if that reason's counter has changed since the last call. Call this function before
- * and after processing a packet.
+ * Checks whether a reason code applies to the traced packet, and if so records it in the trace. Call this before and
+ * after processing the packet: the reason applies if its counter has changed in between.
  *
- * The counters exist anyway, so finding the reason this way costs nothing for untraced packets.
+ * Using the existing counters avoids any extra work for untraced packets.
  */
 __noinline bool trace_sample_reason(__u32 reason)
 {

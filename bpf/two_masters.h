@@ -103,20 +103,18 @@ static __always_inline void note_announcement(const struct packet *packet, const
 		return;
 	}
 	/*
-	 * Ignore ARP and NDP announcements from our own MAC addresses. We receive them if two of our interfaces are in
-	 * one network. Another master may also share our MAC, but it then gives the same replies as we do, so there is
-	 * no conflict.
+	 * An ARP or NDP announcement is not a conflict if it comes from one of our own MAC addresses. Either we sent it
+	 * ourselves on another interface, or the other master uses the same MAC as we do.
 	 */
 	if (!is_local_mac(local_mac_key(ethernet->h_source, ANY_INTERFACE)))
 		bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
 }
 
 /*
- * Gives another VRRP master the first chance to answer an ARP or NDP request, if it announced the address recently.
- * Returns true if we should stay silent.
+ * Whether to ignore an ARP or NDP request, so that the VRRP master that last announced the address can answer it.
  *
- * We do answer a retry. A request within half a second of the first is not a retry, because Linux can send two requests
- * at once. Real retries come after one second (RFC 4861 section 10).
+ * Only a neighbour's first attempt is ignored. If that master is down, we answer the neighbour's retry one second later
+ * (RFC 4861 section 10).
  */
 static __always_inline bool is_first_attempt(const struct packet *packet, const struct ethhdr *ethernet,
 					     struct announcement_key *key, const struct settings *settings)

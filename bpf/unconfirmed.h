@@ -252,10 +252,7 @@ static __always_inline void note_unproven_reply(const struct packet *packet, str
 {
 	if (is_udp(packet) || packet->tcp_flags & TCP_RST || entry->flow.answered & ANSWERED_UNPROVEN)
 		return;
-	/*
-	 * The reply may be forged, so leave the flow half open. It can then be evicted, so forged replies cannot fill
-	 * the flow table.
-	 */
+	/* Leave the flow half-open, so that it can be evicted. Otherwise forged replies could fill the flow table. */
 	entry->flow.answered |= ANSWERED_UNPROVEN;
 	record_write(entry, HALF_OPEN);
 }
@@ -283,8 +280,8 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
 		return refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * This is a peer's flow, but its replies now arrive here, so take it over. Do not do so on a SYN-ACK: the peer
-	 * is still handling the handshake.
+	 * Take over a peer's flow when its replies start to arrive here. A SYN-ACK does not count, because the peer is
+	 * still handling the handshake.
 	 */
 	if (entry->flow.state == FLOW_SHADOWED)
 		return !(packet->tcp_flags & TCP_SYN) && is_from_target(context, packet, entry->flow.target) ?

@@ -74,9 +74,8 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*
-	 * With direct server return, we see the client's FIN but never the target's, so the target may still be
-	 * sending. So use the short closing timeout only if there are too many DSR and UDP flows, which share one
-	 * limit.
+	 * The client has closed this DSR connection, but the target may still be sending. Keep the normal timeout
+	 * unless the table space for DSR and UDP flows is running low.
 	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
@@ -103,9 +102,7 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
-	/*
-	 * ANSWERED_UNPROVEN means that the target may have replied. Ignore it for DSR flows, which always have it set.
-	 */
+	/* DSR flows always have ANSWERED_UNPROVEN set. Without the MODE_DSR test, they would never count as failed. */
 	return is_in(IN_HANDSHAKE, flow->state) && (!(flow->answered & ANSWERED_UNPROVEN) || flow->mode & MODE_DSR);
 }
 
@@ -189,8 +186,8 @@ __noinline int flow_examine(__u32 id)
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
 		/*
-		 * Weir sees no replies in DSR, so has_timed_out() gives every half-open DSR flow a long timeout. But if
-		 * the client has sent nothing after its SYN, apply the short SYN timeout.
+		 * Also expire DSR flows whose client sent only a SYN. has_timed_out() alone would keep them as long as
+		 * established flows, because Weir cannot see the target's reply in DSR.
 		 */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
@@ -222,9 +219,10 @@ __noinline int flow_examine(__u32 id)
 #define MAX_AGE 0x70000000u /* in jiffies; a greater age would soon wrap around and look like a future time */
 
 /*
- * If a keepalive probe is due and "may_send" is true, asks user space to send it and returns true.
+ * Asks user space to send a keepalive probe, if one is due. Returns true if a probe was requested.
  *
- * If "mark" is true and the flow is idle, first marks the flow as needing a probe.
+ * mark:     whether to schedule new probes if the flow is idle.
+ * may_send: false to postpone the request until a later call.
  */
 __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 {
@@ -286,8 +284,8 @@ __noinline int bucket_examine(__u32 number)
 		    is_in(CONFIRMED | SHADOWED, flow->state))
 			flow->created = now - MAX_AGE;
 		/*
-		 * Examine a flow unless it is established, has no flags and was active within "timeout". That value
-		 * comes from the global settings, so examine every flow if a proxy may have its own timeouts.
+		 * Skip the common case: an established flow with recent traffic and no flags. This shortcut uses the
+		 * global timeouts, so it is disabled when proxies may have their own.
 		 */
 		if (settings->proxy_options || flow_word(flow) >> 48 != FLOW_ESTABLISHED ||
 		    elapsed(flow->seen, now) > timeout)

@@ -34,7 +34,7 @@ static __always_inline enum order_result order_probe_all(void)
 	return ORDER_DONE;
 }
 
-/* Looks up a flow, and overwrites *order with the flow and its addresses. If none is found, the state is FLOW_NONE. */
+/* Looks up a flow, and overwrites *order with the result. A missing flow is reported with the state FLOW_NONE. */
 static __always_inline void order_read(struct flow_order *order, struct flow_entry *entry)
 {
 	struct flow *flow = (void *)order;

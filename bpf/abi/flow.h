@@ -177,12 +177,11 @@ struct flow {
 	};
 	__be16 source_port; /* MODE_FULL_NAT: the port that replaces client_port; 0 in other modes */
 	/*
-	 * Selects the NAT source address:
+	 * Selects the NAT source address. The value depends on the mode:
 	 * - full NAT: an index in the map "sources", or SOURCE_VIP to use the VIP
 	 * - plain NAT: always 0
-	 *
-	 * SOURCE_VIP also makes the VIP part of the flow's identity. Direct server return sets it only for that
-	 * effect, so that flows to different VIPs are not mistaken for duplicates.
+	 * - direct server return: SOURCE_VIP, although no address is translated. This value makes lookups
+	 *   compare the VIP too, so that flows to different VIPs are not mistaken for duplicates.
 	 */
 	__u8 source;
 	__u8 mode;	    /* enum flow_mode */

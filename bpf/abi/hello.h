@@ -44,7 +44,7 @@ WEIR_ASSERT_SIZE(struct hello_counts, 72);
 /* The global state of SNI routing. User space writes only "key" and "interface". */
 struct hello_state {
 	__u64 key[2];	 /* the secret for SYN cookies */
-	__u32 interface; /* the veth on which a packet loops to trigger timeout checks (sni/tick.h); 0: none */
+	__u32 interface; /* the ifindex of the veth that drives the SNI timer (see sni/tick.h); 0: none */
 	__u32 ticked;	 /* when the waiting connections were last scanned for timeouts, in jiffies */
 	__u32 cursor;	 /* the next bucket (struct hello_set) of the connection table to scan for timeouts */
 	__u32 pad;
@@ -132,7 +132,7 @@ struct hello {
 	__u16 window;  /* the client's latest TCP window */
 	__u16 client_mss;
 	__u16 replay_mss;
-	__u16 owed;	       /* the number of client bytes that Weir has ACKed, and so owes the target */
+	__u16 owed;	       /* the number of client bytes that Weir has ACKed on the target's behalf */
 	__u16 fin;	       /* the stream offset of the client's FIN, plus 1; 0: no FIN yet */
 	__u16 earlier_target;  /* 1 + the target index of the previous flow with this 5-tuple; 0 if none */
 	__u8 way;
@@ -179,7 +179,7 @@ struct target_options {
 	__u32 mss_seen;	   /* when a target last announced this MSS */
 	__u32 mss_lowered; /* when the field "mss" last decreased, in jiffies */
 	__u32 declines_sack;
-	__u32 sack_seen;   /* when a target last refused SACK; declines_sack expires one day after this time */
+	__u32 sack_seen;   /* when a target last refused SACK; Weir then stops offering SACK for a day */
 };
 WEIR_ASSERT_SIZE(struct target_options, 20);
 
@@ -195,7 +195,7 @@ struct hello_scratch {
 	__u32 proxy;	    /* the ID of the listener's proxy; set for packets from a client */
 	__u32 flags;	    /* enum service_flag */
 	__u32 timeout;	    /* how long to wait for the ClientHello (:hello-timeout-ms), in jiffies */
-	__u32 transport;    /* the offset of the TCP header in the packet that has arrived */
+	__u32 transport;    /* the offset of the TCP header in the received packet */
 	__u32 reason;	    /* why the packet is answered or dropped (enum reason), for the counters */
 	__u8 is_locked;	    /* true while this CPU holds the lock of the connection's struct hello_set */
 	__u8 made_syn;	    /* the packet has been rewritten into the SYN for the target */

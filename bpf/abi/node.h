@@ -65,10 +65,10 @@ struct own_address {
 WEIR_ASSERT_SIZE(struct own_address, 20);
 
 /*
- * Identifies an ARP or NDP event during a VRRP split brain; see two_masters.h.
+ * The key of the map "announcements", which tracks ARP and NDP during a VRRP split brain; see two_masters.h.
  *
- * - "mac" is zero: another host announced the address.
- * - "mac" is set: that neighbour asked for the address, and we did not answer.
+ * The map records other hosts' announcements, and requests that we left unanswered. For a request, "mac" is the
+ * sender's MAC address. For an announcement, it is zero.
  */
 struct announcement_key {
 	struct own_address address;
@@ -143,7 +143,7 @@ struct settings {
 	 * nor a NAT source address. Adding a VIP clears its bit, and the bit stays clear after the VIP is removed.
 	 */
 	__u32 no_vips[4];
-	__u32 source_rate; /* the limit on new connections per client and second, if SETTINGS_LIMIT_SOURCES is set */
+	__u32 source_rate; /* each client's limit, in new connections per second; needs SETTINGS_LIMIT_SOURCES */
 	__u32 source_burst; /* the size of a client's token bucket */
 	__u32 target_rate; /* each target's limit, in new connections per second */
 	__u32 target_burst;
@@ -163,8 +163,8 @@ struct settings {
 	__u32 port_share;  /* this node uses only the source ports for which port % port_shares == port_share */
 	__u32 port_shares;
 	/*
-	 * A route lookup fails if the ingress interface has IP forwarding disabled. It is then retried with this dummy
-	 * interface. 0 if there is none.
+	 * The index of a dummy interface with IP forwarding on, or 0 for none. Route lookups fall back to it if the
+	 * real ingress interface has forwarding off.
 	 */
 	__u32 route_interface;
 	__u32 proxy_options;   /* nonzero if the map "proxy_options" has elements */
@@ -220,7 +220,7 @@ struct event {
 	__be16 vip_port;
 	__u32 target;
 	__u32 proxy;
-	__u32 duration; /* jiffies from when the flow was established to its last packet */
+	__u32 duration; /* jiffies between the flow's establishment and its last packet */
 	/* Jiffies from the flow's last packet to this event. The value is large if the flow has timed out. */
 	__u32 idle;
 	__u32 handshake; /* microseconds from SYN to SYN-ACK, or 0 if unknown; set only in EVENT_OPENED */

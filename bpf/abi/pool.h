@@ -22,7 +22,7 @@ struct load {
 	__u32 second;	  /* the time of the last SYN, in seconds */
 	/* The number of handshakes in progress, in two one-second buckets. The newer bucket comes first. */
 	__s32 pending[2];
-	/* The state of the source port rotation, see mode/port_rotation.h. All zeros: no port has been chosen yet. */
+	/* The state of the source port rotation (mode/port_rotation.h). It is zero until the first port is chosen. */
 	__u32 port_secret;
 	__u16 port_counters[PORT_ROTATIONS]; /* indexed by flow.source % PORT_ROTATIONS */
 	__u32 pad[2];
@@ -64,7 +64,7 @@ struct persistence {
 	__be32 address[4];
 	__be16 port;   /* the server port of the client's latest connection */
 	__u16 family;  /* the server's address family, or 0 if an operator has cleared the entry */
-	__u32 since;   /* when the client's latest connection began, or when an operator cleared the entry */
+	__u32 since;   /* the start time of the client's latest connection; in a cleared entry, the time of clearing */
 	__u32 expires;
 	__u32 changed; /* when this node last changed the entry; used for replication */
 };

@@ -29,7 +29,7 @@
 	X(NOT_IP, 1, PASSED, HARMLESS, "Protocols other than IP. Passed on unchanged.") \
 	/* The packet matches no listener and no flow. */ \
 	X(NOT_SERVICE, 2, PASSED, HARMLESS, "Not addressed to a listener. If this is your service, check its address, port and protocols.") \
-	/* Neither TCP, UDP nor an ICMP error. */ \
+	/* The packet is not TCP, UDP or an ICMP error. */ \
 	X(PROTOCOL, 3, PASSED, HARMLESS, "Not TCP, UDP or ICMP. Passed on unchanged.") \
 	/* A header is truncated or has a wrong length. */ \
 	X(TRUNCATED, 4, PASSED, HARMLESS, "Malformed packets. Passed on unchanged.") \

@@ -23,17 +23,14 @@ static __always_inline bool is_forgeable(const struct flow *flow)
 static __always_inline bool is_full_for_forgeable(const struct expiry *expiry, const struct settings *settings)
 {
 	/*
-	 * UDP and DSR flows reach their limit when they fill half of the table, or when all flows together fill three
-	 * quarters (high_watermark). The limit saves room for other kinds of flows, so it does not apply if all proxies
-	 * use DSR.
+	 * Reserve room for other connections: refuse new UDP and DSR flows once they occupy half of the table, or once
+	 * the table is 75% full (high_watermark). No reserve is needed if all proxies use DSR.
 	 */
 	return expiry && !(settings->flags & SETTINGS_ONLY_DSR) &&
 	       (expiry->flows >= settings->high_watermark || expiry->datagrams >= settings->high_watermark / 3 * 2);
 }
 
-/*
- * Adds "by" to this node's count of established flows. A flow that has closed still counts until its record is freed.
- */
+/* Adjusts this node's count of established flows. A closed flow still counts until its record is freed. */
 static __always_inline void count_flows(struct expiry *expiry, bool forgeable, __s64 by)
 {
 	if (!expiry)

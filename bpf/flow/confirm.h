@@ -53,8 +53,8 @@ struct conflicts {
 	 */
 	__u32 unevictable;
 	/*
-	 * The record to remove, if the result is CONFIRM_AFTER_CLEANUP. "obsolete" is its id. "obsolete_word" is a copy
-	 * of its first 8 bytes, which lets the caller detect that the record was reused for another client.
+	 * For CONFIRM_AFTER_CLEANUP: the first 8 bytes and the id of the record to remove. The caller uses the bytes to
+	 * check that the record has not been reused for another client in the meantime.
 	 */
 	__u64 obsolete_word;
 	__u64 obsolete;
@@ -168,10 +168,7 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 	if (is_full(expiry, settings) || (is_forgeable(&entry->flow) && entry->flow.state != FLOW_SHADOWED &&
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
-	/*
-	 * entry->states holds the states that flows from this client address and port may be in. If all are half-open,
-	 * there can be no conflict.
-	 */
+	/* No conflict is possible if this client address and port have only half-open flows. */
 	if (entry->states == HALF_OPEN)
 		return CONFIRM_DONE;
 	return resolve_conflicts(entry);
@@ -185,9 +182,9 @@ static __always_inline void flow_reset_for_confirm(struct flow *flow, __u32 now)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
 	/*
-	 * A flow taken over from a peer may have closed already, so probe it. Any other TCP flow counts as created now.
-	 * A UDP flow keeps its original time, because session persistence needs to know which of a client's flows began
-	 * last.
+	 * Probe a flow that was taken over from a peer, because it may have closed already.
+	 *
+	 * Do not reset "created" for UDP: session persistence uses it to find a client's newest flow.
 	 */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);

@@ -112,7 +112,7 @@ static __always_inline void count_traffic(struct target_counters *counters, __u3
 	else if (counters->proxies[1] == proxy)
 		traffic_add(&counters->proxy_traffic[1], direction, bytes);
 	else
-		/* Any further proxy needs a hash map lookup, which costs about 20 ns per packet. */
+		/* A target has counter slots for two proxies. Other proxies use a hash map (about 20 ns per packet). */
 		count_traffic_without_slot(proxy, target, direction, bytes);
 }
 

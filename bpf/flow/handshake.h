@@ -28,7 +28,7 @@ static __always_inline bool acknowledges_syn_ack(hook_context *context, const st
 {
 	const struct tcphdr *tcp = tcp_header(context, packet);
 
-	/* Only 2^16 of the 2^32 ACK numbers pass, so a client with a forged address is unlikely to guess one. */
+	/* An attacker who guesses the ACK number has only a 1 in 65536 chance of passing this check. */
 	return tcp && (packet->tcp_flags & (TCP_ACK | TCP_SYN | TCP_RST)) == TCP_ACK &&
 	       bpf_ntohl(tcp->ack_seq) - flow->acknowledgment < 65536;
 }

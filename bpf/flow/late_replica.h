@@ -23,7 +23,7 @@
 
 #define MARKS_PER_CONNECTION 4 /* slots to search per lookup */
 
-/* Finds or creates the record of when this node first saw a connection. Returns NULL if there is no room. */
+/* Finds or creates the entry that stores when this node first saw a connection. Returns NULL if there is no room. */
 static __always_inline const struct failure_mark *first_packet_mark(__u64 hash, __u32 now, __u32 hz)
 {
 	struct failure_mark *free = NULL;

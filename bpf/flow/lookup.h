@@ -167,8 +167,8 @@ static __always_inline bool match_short_key(struct found_flow *found, struct flo
 		return false;
 	end = word_at(found->flow, offsetof(struct flow, vip));
 	/*
-	 * flow->source is set only for full NAT and DSR. Full NAT replies have their own lookup, and DSR replies bypass
-	 * this host.
+	 * Never match a reply to a full NAT or DSR flow (flow->source != 0). Full NAT replies have their own lookup,
+	 * and DSR replies bypass this host.
 	 */
 	if (direction == DIRECTION_REPLY && found->flow->source)
 		return false;

@@ -71,12 +71,10 @@ __noinline int persistence_note(__u32 id)
 		     is_later = (__s32)(latest.since - stored->since) > 0;
 
 		/*
-		 * The client already has a persistence entry. In two cases, just extend its lifetime:
+		 * If the client's entry already points to this flow's target, just extend its lifetime.
 		 *
-		 * - The entry has the address of this flow's target. If the flow is newer than the entry,
-		 *   the target's port must match too.
-		 * - An operator cleared the entry while this flow was open, which left a tombstone
-		 *   (family 0). The tombstone must outlive the flow, or the flow would recreate the entry.
+		 * Do the same if an operator cleared the entry (family 0) while this flow was open. If the cleared
+		 * entry expired, this flow would bind the client to the old target again.
 		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)

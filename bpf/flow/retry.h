@@ -67,8 +67,8 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	 */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	/*
-	 * Clients retransmit a SYN at 1 s and 3 s. If the target gets 1.5 s to answer, we can try another target only
-	 * at 3 s. So allow 1.5 s only if the flow will not have expired by then (has_time).
+	 * Session persistence adds 1 s to the timeout, which postpones the retry until the client retransmits its SYN
+	 * at 3 s. has_time checks that the flow will still exist then.
 	 */
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
 
@@ -93,8 +93,8 @@ static __always_inline struct saved_syn *saved_syn_of(const struct flow_entry *e
 }
 
 /*
- * Returns a hash of the flow, which seeds the checksum of its saved SYN. Flows can share a slot in saved_syns, and the
- * checksum reveals whether another flow has overwritten the SYN.
+ * Returns the initial value for a saved SYN's checksum. The value depends on the flow, so the checksum fails if another
+ * flow has overwritten the slot with its own SYN.
  */
 static __always_inline __u32 saved_syn_seed(const struct flow_entry *entry)
 {

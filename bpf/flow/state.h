@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The state machine of a flow. flow_next() is the only function that derives one state from another. A flow that a
- * packet opens begins in SYN_SENT, PICKED_UP, UDP_NEW or PER_DATAGRAM. A flow that a peer replicates begins in
- * SHADOWED. abi/flow.h describes each state.
+ * The state machine of a flow. flow_next() computes every transition, and abi/flow.h describes each state. A
+ * new local flow starts in SYN_SENT, PICKED_UP, UDP_NEW or PER_DATAGRAM. A replica of a peer's flow starts in
+ * SHADOWED.
  *
- * A flow that a packet opens is "half open" at first, and can be evicted. It becomes "confirmed" once the connection
- * looks real, for example when the TCP handshake completes; mode/mode_lifecycle.h has the exact conditions. The
+ * A local flow is "half open" at first, and can be evicted. It becomes "confirmed" once the connection looks
+ * real, for example when the TCP handshake completes; mode/mode_lifecycle.h has the exact conditions. The
  * confirmed states are ESTABLISHED, CLOSING and SILENT.
  *
  * Five state names need an explanation:
@@ -294,9 +294,7 @@ static __always_inline bool was_deleted(const struct flow *flow, __u64 word)
 	       ((flags_of(word) & BOTH_FINS) != BOTH_FINS || is_closed_unseen(flow, word));
 }
 
-/*
- * Aborts an established flow, or returns false if it has already ended. "added" holds extra flags to set on the flow.
- */
+/* Aborts an established flow, and sets the flags in "added" on it. Returns false if the flow has already ended. */
 static __always_inline bool flow_delete(__u32 id, struct flow *flow, __u64 word, __u8 added)
 {
 	if (!flow_change(id, word, ON_END, FLOW_DELETED | added))

@@ -44,8 +44,8 @@ static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, 
 	struct port_set *set = port_set_of((hash >> 32) * settings->port_sets >> 32 << SLOT_BITS);
 
 	/*
-	 * A verified address is stored as its hash plus the current time period. This lets is_proven() reject both an
-	 * old entry and another address's entry.
+	 * This value identifies the address, and grows by 1 every PROOF_SECONDS. One subtraction then tells is_proven()
+	 * whether a stored value is recent and belongs to the same address.
 	 */
 	*present = hash + bpf_jiffies64() / (PROOF_SECONDS * settings->hz);
 	return set ? &set->proof : NULL;

@@ -57,7 +57,6 @@ enum verdict {
 #define DROP_BIT(name, number, verdict, ...) | (unsigned __int128)(VERDICT_##verdict == VERDICT_DROPPED) << number
 #define DROPS (0 REASONS(DROP_BIT))
 
-/* Whether this reason code has the verdict DROPPED. */
 static __always_inline int is_drop(enum reason reason)
 {
 	if (reason < 64)

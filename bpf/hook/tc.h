@@ -110,8 +110,8 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 	if (options && bpf_skb_adjust_room(context, -options, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO))
 		return false;
 	/*
-	 * Zero the old IP header to remove it from skb->csum. Skip an intact IPv4 header, which already sums to zero.
-	 * An IPv4 header whose options were just removed no longer sums to zero.
+	 * Zero the old IP header to remove it from skb->csum. IPv4 needs this only if options were removed above,
+	 * because an unmodified IPv4 header already sums to zero.
 	 */
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :

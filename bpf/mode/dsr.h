@@ -46,8 +46,8 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * A client may open two flows from one port to the same target, through two VIPs. SOURCE_VIP makes the VIP part
-	 * of a flow's identity, so that the second flow is not refused as a duplicate of the first.
+	 * SOURCE_VIP makes the check for duplicate flows compare VIPs too. This lets a client connect from one port to
+	 * two VIPs that share a target.
 	 */
 	flow->source = SOURCE_VIP;
 	flow->answered = ANSWERED_UNPROVEN; /* DSR replies bypass Weir, so the target may have answered */

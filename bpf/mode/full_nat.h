@@ -54,9 +54,9 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * A target on this host needs source NAT only for a local client that has the same address as the target. After
-	 * a VIP failover, that client's packets go to the peer, which forwards them back here. Without source NAT, they
-	 * would arrive with our own address as their source, and the kernel would drop them as spoofed.
+	 * A target on this host needs source NAT only if the client has the same IP address as the target. Without
+	 * source NAT, a VIP failover would break that connection: the peer would forward us packets with our own source
+	 * address, which the kernel drops as spoofed.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
 		/* A loopback client's packets never leave this host, so that client needs no source NAT. */
@@ -95,7 +95,7 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	/* Use the VIP as the source address if the target is in the VIP's subnet or on this host. */
 	if (!crosses &&
 	    (is_in_network_of(target, entry->addresses.vip) ||
-	     /* A local target needs the VIP, because it has no route from which to take a source address. */
+	     /* Weir normally takes the source address from the route, but local targets have no route. */
 	     (may_be_local && is_on_this_host((struct target *)target))) &&
 	    /* A wildcard listener accepts any destination, so check that the address belongs to this host. */
 	    (service->flags & SERVICE_HAS_VIP || is_own_address(flow->family, entry->addresses.vip))) {
@@ -194,8 +194,8 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 	    entry->flow.answered & ANSWERED_RESET)
 		return false;
 	/*
-	 * The target may have a stale connection on this NAT port, which the client's RST will close. Keep the flow, so
-	 * that the client's next SYN uses the same port, which is then free.
+	 * Keep the flow, so that the client's next SYN uses the same NAT port. By then, this RST will have closed the
+	 * stale connection on the target.
 	 */
 	entry->flow.answered |= ANSWERED_RESET;
 	record_write(entry, HALF_OPEN);

@@ -174,8 +174,8 @@ static __always_inline bool mode_finds_source(struct scratch *scratch)
 }
 
 /*
- * Whether the target has not yet acknowledged the flow's PROXY header. Until it has, hook_track_header() handles the
- * flow's packets.
+ * Whether the flow is waiting for the target to acknowledge its PROXY header. During this wait, hook_track_header()
+ * handles the flow's packets.
  */
 static __always_inline bool mode_header_is_pending(const struct flow *flow)
 {
@@ -238,7 +238,7 @@ static __always_inline bool mode_reopens(const struct flow *flow, const struct s
 	       (service && service->flags & (SERVICE_FULL_NAT | SERVICE_PROXY_V1 | SERVICE_PROXY_V2));
 }
 
-/* Whether the new flow is just a duplicate of the existing one ("opened"). */
+/* Whether a new flow duplicates a flow that was already opened, as with a retransmitted SYN. */
 static __always_inline bool mode_repeats(const struct flow *opened, const struct flow *flow)
 {
 	if (flow->protocol == IPPROTO_UDP)

@@ -152,7 +152,7 @@ static __always_inline bool mode_apply(hook_context *context, struct scratch *sc
 
 	if (mode_keeps_addresses(scratch->rewrite.mode))
 		return !routed || mode_forward(context, scratch);
-	/* Skip the call if possible. With Spectre mitigations (return thunks), a call costs about 15 ns. */
+	/* Call mode_translate() only for modes that need it: Spectre mitigations make a call cost about 15 ns. */
 	if (scratch->rewrite.mode & (MODE_SPLICED | MODE_PROXY | MODE_NO_TIMESTAMPS))
 		delta = mode_translate(context, scratch);
 	if (scratch->rewrite.mode & MODE_CROSS_FAMILY)
@@ -180,10 +180,7 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
  */
 static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
 {
-	/*
-	 * The lower limit SHARED_MTU_MIN does not apply to flows translated between IPv4 and IPv6, because IPv6 has its
-	 * own minimum MTU.
-	 */
+	/* Flows translated between IPv4 and IPv6 skip this check, because IPv6 already has a minimum MTU. */
 	return !to_target || (rewrite->mode & (MODE_FULL_NAT | MODE_CROSS_FAMILY)) != MODE_FULL_NAT ||
 	       mtu >= SHARED_MTU_MIN;
 }

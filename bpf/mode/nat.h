@@ -18,8 +18,8 @@
 static __always_inline bool nat_can_answer(const struct target *target, const __be32 *client)
 {
 	/*
-	 * A loopback client needs a loopback target. Any other client must not have the target's address, or the target
-	 * would deliver the replies to itself, bypassing Weir.
+	 * If the client and a remote target have the same address, the target sends its replies to itself, and they
+	 * never reach Weir.
 	 */
 	return address_is_loopback(target->family, client) ? address_is_loopback(target->family, target->address) :
 							     !same_address(target->address, client);
@@ -78,8 +78,8 @@ static __always_inline bool nat_note_early_fin(hook_context *context, const stru
 }
 
 /*
- * Handles a client's packet on a half-open flow. Returns true if the flow may now become established. UDP needs a
- * second packet from the same client, which a flood from random addresses does not send.
+ * Handles a client's packet on a half-open flow. Returns true if the flow may now become established. For UDP, this
+ * takes at least two packets from the client, as a defense against floods from random addresses.
  *
  * An RST during the handshake removes the flow. If the RST was forged, the client recovers by resending its SYN.
  */

@@ -7,15 +7,14 @@
  * For TCP, a counter cycles through all ports. This is faster than random choice: on a busy target, a random port is
  * often in use, and each retry costs two cache misses.
  *
- * Each node shuffles the cycle into its own secret order, so that the ports are hard to guess. Different orders also
- * help after a failover. With equal orders, the new node could hit a long run of ports that the old node left in
- * TIME-WAIT.
+ * Each node shuffles the cycle into its own secret order, so that the ports are hard to guess. After a failover, this
+ * also keeps the new node from hitting a long run of ports that the old node left in TIME-WAIT.
  *
  * The order is the same in every cycle, so an eavesdropper can learn it and predict ports. Only TCP sequence numbers
  * then protect the connections against forged packets.
  *
- * Each target has only a few counters, so several NAT source addresses may have to share one. Those addresses then
- * reuse their ports sooner. All VIPs that serve as source addresses share one counter.
+ * Each target has PORT_ROTATIONS counters, and a flow's NAT source address selects one of them. Addresses that select
+ * the same counter, as all VIPs do, reuse their ports sooner.
  */
 #ifndef WEIR_MODE_PORT_ROTATION_H
 #define WEIR_MODE_PORT_ROTATION_H
@@ -24,8 +23,8 @@
 #include "select/load.h"
 
 /*
- * Returns the NAT source port at this offset, in host byte order, or 0 if there is none. The nodes of a cluster divide
- * the ports among themselves. If the port is another node's, returns one of ours nearby.
+ * Converts an offset in the NAT port range to a port in host byte order. Cluster nodes own interleaved ports, so the
+ * result is rounded to a port that this node owns. Returns 0 if the rounded port is out of range.
  */
 static __always_inline __u32 source_port_at(__u32 offset, const struct settings *settings)
 {
@@ -56,9 +55,8 @@ static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 	const __u32 mask = covering_mask(last + 1) >> 1;
 
 	/*
-	 * Each round shuffles only the numbers 0 to "mask", because the hash is a permutation only on a power-of-two
-	 * range. To reach the numbers above "mask" too, each round ends by reversing the whole range (n becomes last -
-	 * n).
+	 * The hash can permute only a power-of-two range, 0 to "mask". Each round also reverses the full range, so that
+	 * the numbers above "mask" get hashed in the next round.
 	 */
 #pragma unroll
 	for (int round = 0; round < 4; round++) {

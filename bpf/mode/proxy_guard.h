@@ -49,11 +49,10 @@
 #define GUARD_TIMEOUT_DIVISOR 10
 
 /*
- * After the handshake, a flow with a PROXY header reuses the byte flow.answered for two values:
+ * Bit masks for the field "answered" of a flow with a PROXY header. They apply only after the handshake.
  *
- * - GUARD_FIN_AGE: the flow's age in seconds when the target sent its FIN. It is stored as age + 1, so that 0
- *   can mean unknown.
- * - GUARD_FIN_TRUSTED: set if Weir is able to recognize the target's ACK of the client's FIN; see
+ * - GUARD_FIN_AGE: the seconds from the start of the flow to the target's FIN, plus 1. Zero means unknown.
+ * - GUARD_FIN_TRUSTED: set if Weir will be able to tell when the target acknowledges the client's FIN; see
  *   guard_note_client_fin().
  */
 #define GUARD_FIN_AGE 0x7f
@@ -76,9 +75,8 @@ static __always_inline bool may_be_closed(const struct flow *flow, bool has_data
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
 	/*
-	 * Both ends have sent a FIN. If the target's socket may be gone, block further data, which could open a new
-	 * connection there. For example, a new SYN from the client (FLOW_REOPENING) may have ended the socket's
-	 * TIME-WAIT.
+	 * Once both ends have sent a FIN, block the client's data unless we can rely on TIME-WAIT to keep the target's
+	 * socket alive. A new SYN from the client (FLOW_REOPENING) can end TIME-WAIT early.
 	 */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
 	    (!(flow->answered & GUARD_FIN_TRUSTED) || flow->flags & (FLOW_CLOSED_BY_TARGET | FLOW_REOPENING)))
@@ -114,9 +112,9 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
-		 * This is the client's first FIN. Mark it as trusted if we know its sequence number, because we can
-		 * then recognize the target's ACK of it. Also trust it if the target closed first: the target's socket
-		 * then stays in TIME-WAIT, so a replayed SYN cookie cannot open a new connection.
+		 * GUARD_FIN_TRUSTED lets the client retransmit data while the connection closes. That is safe if:
+		 * - we know this FIN's sequence number, and so can recognize the target's final ACK; or
+		 * - the target closed first, so its TIME-WAIT socket will reject a replayed SYN cookie.
 		 */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
@@ -155,18 +153,14 @@ static __always_inline bool shadow_awaits_reply(struct flow_entry *entry, const 
 {
 	struct flow *flow = &entry->flow;
 
-	/*
-	 * Once the target's SYN cookie has expired, the client cannot replay it to forge a PROXY header. So an old flow
-	 * does not have to wait.
-	 */
+	/* An old flow is safe: the attack described at the top of this file needs an unexpired SYN cookie. */
 	if (age_seconds(flow, settings) >= TARGET_COOKIE_SECONDS)
 		return false;
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Any nonzero value records that the probe was sent. But the guard later reads this field as the time of the
-	 * target's FIN, and blocks the client some time after that. So use 1, the earliest time: blocking too early is
-	 * safer than too late.
+	 * Mark the probe as sent. After the takeover, this field is read as GUARD_FIN_AGE. The value 1 is the safest
+	 * age: it may block the client too early, but never too late.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();

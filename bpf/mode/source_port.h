@@ -32,9 +32,7 @@
 #define FLOOD_SAMPLE 16 /* assume a SYN flood if this many of the tried ports belong to half-open flows */
 #define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* the ports to try per NAT source address */
 #define RESERVE_TRIES 4
-/*
- * Once a half-open flow has been idle this long, a new client may take its source port without passing a SYN challenge.
- */
+/* After this idle time, a half-open flow is presumed dead, and any new connection may take over its source port. */
 #define HANDSHAKE_SECONDS 2
 
 /* A return value: the client gets no source port until it passes a SYN challenge (see flow/syn_challenge.h). */
@@ -94,9 +92,8 @@ static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u3
 	if (!is_in_time_wait(slot, settings))
 		return PORT_FRESH;
 	/*
-	 * A TIME-WAIT socket accepts a SYN whose sequence number is ahead of the old connection's. "ahead" is that
-	 * lead, in units of 128 MiB. Require 2 units, because the old connection may have sent more data after its
-	 * number was stored.
+	 * "ahead" is the new sequence number minus the stored one, in units of 128 MiB. Require at least 2 units,
+	 * because the old connection may have sent more data since we stored its sequence number.
 	 */
 	return ahead >= 2 && ahead < TIME_WAIT_SEQUENCES / 2 ? PORT_TIME_WAIT : PORT_MAY_COLLIDE;
 }
@@ -135,8 +132,8 @@ __noinline bool collides_with_listener(struct flow_entry *entry)
 	if (!entry || !may_be_in_range(entry->flow.source_port))
 		return true;
 	/*
-	 * The port may be in a listener's port range. Report a collision only if that listener also listens on the NAT
-	 * source address. Ruling out the whole range on every address could leave too few NAT ports.
+	 * A listener with a port range blocks those ports only on the addresses that it listens on. Blocking a large
+	 * range on every address could leave too few ports for NAT.
 	 */
 	source_address(source, &entry->flow, entry->addresses.vip, 4);
 	return listener_at(source, entry->flow.source_port, entry->flow.protocol, translated_family(&entry->flow));
@@ -206,8 +203,8 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 }
 
 /*
- * Picks the source port whose reuse does the least harm. If no port is harmless, prefers to evict a half-open flow that
- * is probably forged or dead.
+ * Picks the source port whose reuse does the least harm. For example, during a SYN flood it is better to evict a
+ * half-open flow, which is probably forged, than to risk a collision with a TIME-WAIT socket on the target.
  */
 static __always_inline const struct port_offer *best_offer(const struct port_choice *choice,
 							   const struct settings *settings)
@@ -223,12 +220,10 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 /*
  * Tries to free a NAT source port by evicting the flow that holds it.
  *
- * most: the highest eviction cost to accept; see holder_cost().
- * id:   NO_FLOW if the port is for a new connection. Otherwise, the id of a flow that is being imported from
- *       a peer or during an upgrade.
+ * For a new connection, pass NO_FLOW as "id". The holder is evicted if its holder_cost() does not exceed "most".
  *
- * An imported flow cannot choose another port. So it evicts a holder that is not established, whatever the
- * cost.
+ * For a flow copied from a peer or during an upgrade, pass that flow's id. Such a flow needs this exact port,
+ * so it also evicts any holder that is not in FLOW_ESTABLISHED.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)

@@ -28,10 +28,10 @@ static __always_inline void merge_earlier(const struct flow_order *order, __u32 
 }
 
 /*
- * Whether a flow that an upgrade is about to copy has already ended in the new flow table.
+ * Whether this flow was copied earlier in the upgrade and has since ended. Copying it again would revive it.
  *
- * An ended record with the same addresses and ports could belong to a different connection. So the record counts only
- * if its start time is within 1/16 s of this flow's.
+ * The start times of the flow and its copy must match within 1/16 s, because another connection may have used the same
+ * addresses and ports.
  */
 static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
 					   const struct settings *settings)
@@ -111,8 +111,8 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * flow.acknowledgment is part of a union. A half-open UDP flow uses it as udp_timeout, and other UDP flows as
-	 * target_checked. An older Weir may have left those two unset, so initialize them instead of copying them.
+	 * Do not copy this union field for UDP, because an older Weir may have left it unset. Initialize it instead:
+	 * udp_timeout = 0 for a half-open flow, or target_checked = now for any other UDP flow.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

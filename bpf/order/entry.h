@@ -76,22 +76,22 @@ static __always_inline bool is_peer_current(const struct flow_order *order, cons
 					    const struct settings *settings)
 {
 	/*
-	 * For a DSR flow that was taken over from a peer, keepalive probes cannot detect the close. So use the wide
-	 * margin, which accepts more of the peer's close reports. This is safe: such a flow is still forwarded if it is
-	 * wrongly marked as closed.
+	 * Allow a longer replication delay for a DSR flow that we took over from a peer. We rely on the peer's report,
+	 * because keepalive probes cannot tell whether such a flow has closed. Accepting a wrong report is harmless:
+	 * the flow's packets are still forwarded.
 	 */
 	bool is_inherited_dsr = flow->mode & MODE_DSR && flow->probes & PROBE_INHERITED;
 	/*
-	 * In full NAT with BGP, keepalive probes cannot detect a close, because their answers are routed to the peer.
-	 * So accept the peer's report of the close with the wider time margin. A report about an earlier connection is
-	 * unlikely to match, because it would need the same random port or sequence offset.
+	 * Flows with a random port or sequence offset can safely use the 5 s margin, because an earlier connection is
+	 * unlikely to have the same value. Full NAT with BGP needs this margin: keepalive probes cannot detect a missed
+	 * close there, as their answers are routed to another node.
 	 */
 	__u32 margin = is_inherited_dsr || has_random_translation(flow) ? MAX_REPORT_DELAY_SECONDS * settings->hz :
 									  settings->hz / 2;
 
 	/*
-	 * If replication takes longer than the 0.5 s margin, a peer's valid report of a closed connection may be
-	 * rejected. Keepalive probes then detect the close later.
+	 * This check can reject a valid report that arrives late. Keepalive probes then detect that the connection has
+	 * closed.
 	 */
 	return order->age <= elapsed(flow->created, now) + margin;
 }

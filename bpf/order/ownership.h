@@ -44,11 +44,10 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 }
 
 /*
- * Whether we have already seen this full NAT connection close. If so, the caller must ignore the peer's report that it
- * is open.
+ * Whether a peer reports a full NAT connection as open, although we have already seen it close.
  *
- * Otherwise the reported flow would evict our closed flow, which has the same NAT port, before we have told the peer
- * about the close.
+ * The caller must ignore such an outdated report. Storing it could evict our own flow (both have the same NAT port)
+ * before we have told the peer about the close.
  */
 static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
 					    const struct settings *settings)
@@ -98,8 +97,8 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 }
 
 /*
- * Whether a peer reports a connection that has already ended. We know this if another peer has reported a newer
- * connection ("shadow") from the same client port.
+ * Whether the reported connection is older than a replica that we already have from another peer. If so, the client has
+ * since reused its port, and the reported connection has ended.
  */
 static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)
 {

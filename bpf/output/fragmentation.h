@@ -64,10 +64,8 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
 	/*
-	 * Our XDP program must leave this packet alone when we re-inject it. That program passes all fragments on, so
-	 * make the packet look like a fragment.
-	 *
-	 * Marking the packet in skb->cb is not enough: generic XDP runs before TC, and cannot read skb->cb.
+	 * Disguise the packet as a fragment, so that our XDP program ignores it when it is re-injected. The mark in
+	 * skb->cb is not enough, because XDP cannot read skb->cb.
 	 */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;

@@ -74,7 +74,7 @@ __noinline bool is_from_target_host(hook_context *context, struct packet *packet
 		return false;
 	arrival = packet->egress ? bond_of(context->ingress_ifindex) : packet->interface;
 	if (!arrival)
-		return true; /* a target on this host has sent the packet */
+		return true; /* the packet comes from a target on this host */
 	expected = route_to_source(context, packet, arrival);
 	return expected == arrival || (packet->egress && expected == HOP_UNRESOLVED);
 }

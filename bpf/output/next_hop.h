@@ -117,10 +117,7 @@ static __always_inline void fib_parameters(struct bpf_fib_lookup *fib, const str
 	end_address(fib->ipv6_dst, &rewrite->destination, packet->key.destination);
 }
 
-/*
- * Looks up a route. If the incoming interface has IP forwarding disabled, retries with a dummy interface that has it
- * enabled.
- */
+/* Like bpf_fib_lookup(), but also works if IP forwarding is disabled on the incoming interface. */
 static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_lookup *fib)
 {
 	long result = bpf_fib_lookup(context, fib, sizeof(*fib), 0);
@@ -154,7 +151,7 @@ __noinline bool is_local_source(hook_context *context, struct packet *packet, st
 	return fib_lookup(context, &fib) == BPF_FIB_LKUP_RET_NOT_FWDED;
 }
 
-/* Asks the kernel for this packet's next hop, and writes it into the rewrite. */
+/* Looks up the packet's next hop in the kernel's routing table, and stores it in rewrite->hop. */
 static __always_inline void hop_resolve(hook_context *context, const struct packet *packet, struct rewrite *rewrite,
 					const struct settings *settings)
 {
@@ -276,11 +273,10 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 }
 
 /*
- * A cached next hop towards clients, shared by many flows. Readers take no lock. To detect an overwritten entry, they
- * copy it and compare its hash with the hash stored in the flow.
+ * A cached next hop towards clients. Many flows share one cache entry, which is read without a lock.
  *
- * The stored hash is XORed with the client's address and port, so the comparison also fails if the flow record was
- * reused for another client.
+ * Each flow stores a checksum that covers its next hop and its client's address and port. A reader copies the cache
+ * entry and verifies that checksum. This detects an overwritten entry, or a flow record reused for another client.
  */
 union hop_words {
 	struct hop hop;

@@ -21,8 +21,8 @@ static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {
 	/*
-	 * Weir normally lets the kernel forward packets that are too big or have a VLAN tag or IP options. Here it must
-	 * drop them, because the kernel would look for the link-local target on the incoming interface.
+	 * Drop the packets that Weir cannot send itself. Passing them to the kernel would not help, because the kernel
+	 * would look for the link-local target on the incoming interface.
 	 */
 	if (exceeds_mtu(packet, hop->mtu) || has_inner_vlan_tag(packet) || packet->flags & PACKET_OPTIONS)
 		return REASON_LINK_UNREACHABLE;
@@ -85,11 +85,11 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 }
 
 /*
- * Whether a reply that cannot be redirected enters the kernel's stack untranslated, and gets its NAT at egress.
- * Postponing the NAT lets the kernel see the target's real address, and send ICMP errors there.
+ * Whether to postpone NAT until egress, for a reply that must go through the kernel's stack. Translating the
+ * source address to the VIP any earlier has two drawbacks:
  *
- * The NAT of such a reply is also postponed if the VIP is assigned to this host. A translated reply comes from the VIP,
- * and the kernel drops incoming packets from its own addresses.
+ * - The kernel sends its ICMP errors to the VIP instead of the target.
+ * - If the VIP is assigned to this host, the kernel drops the reply as spoofed.
  */
 static __always_inline bool is_translated_at_egress(const struct packet *packet, const struct rewrite *rewrite,
 						    const struct hop *hop)

@@ -110,7 +110,7 @@ __noinline int answer_checksum(struct packet *packet, __u32 protocol, __u32 leng
 
 	if (!answer || !packet)
 		return 0;
-	if (protocol != IPPROTO_ICMP) { /* ICMP of IPv4 has no pseudo header */
+	if (protocol != IPPROTO_ICMP) { /* the ICMPv4 checksum does not include a pseudo header */
 		sum = (__u64)bpf_htonl(length) + bpf_htonl(protocol);
 		for (int i = 0; i < 4; i++) /* the unused words of an IPv4 address are zero */
 			sum += (__u64)packet->key.source[i] + packet->key.destination[i];
@@ -219,9 +219,7 @@ struct answer_tag {
 	__u16 tag;
 };
 
-/*
- * Pops a VLAN tag if it would prevent resizing the packet. Saves the tag in *popped, and the caller must push it back.
- */
+/* Pops a VLAN tag if it would prevent resizing the packet. The caller must restore the tag from *popped. */
 static __always_inline bool answer_untag(hook_context *context, struct answer_tag *popped)
 {
 	const struct ethhdr *ethernet = packet_at(context, 0, sizeof(*ethernet) + sizeof(struct vlan_header));

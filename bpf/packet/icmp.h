@@ -103,10 +103,7 @@ static __always_inline enum reason parse_quote(hook_context *context, const stru
 		return REASON_TRUNCATED;
 	quote->key.source_port = ports->dest;
 	quote->key.destination_port = ports->source;
-	/*
-	 * A genuine ICMP error goes to the sender of the original packet. That sender is quote->key.destination,
-	 * because quote->key has source and destination swapped.
-	 */
+	/* quote->key is reversed, so this checks that the ICMP error is addressed to the quoted packet's sender. */
 	return same_address(quote->key.destination, packet->key.destination) ? REASON_NONE : REASON_ICMP_UNMATCHED;
 }
 

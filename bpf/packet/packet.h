@@ -134,7 +134,7 @@ static __always_inline bool allows_fragmentation(const struct packet *packet)
 	       (packet->interface == LOOPBACK_INTERFACE && packet->family == FAMILY_V4 && is_udp(packet));
 }
 
-/* Whether the packet is larger than an MTU. For a GSO packet, the size of its segments counts. */
+/* Whether the packet exceeds the MTU. For a GSO packet, checks the size of one segment. */
 static __always_inline bool exceeds_mtu(const struct packet *packet, __u32 mtu)
 {
 	__u32 segment = packet->transport - packet->network + packet->transport_length + packet->gso_size;

@@ -24,8 +24,8 @@ static __always_inline __u32 append_byte(struct answer *answer, __u32 at, __u8 b
 }
 
 /*
- * Appends a separator character and then a number as text in the given base. A separator of 0 is omitted. The number
- * must be below 65,536.
+ * Appends a separator and a number as text, such as ".25" in base 10 or ":db8" in base 16. Pass 0 for no separator. The
+ * number must be below 65,536.
  */
 __noinline int append_number(__u32 at, __u32 separator, __u32 number, __u32 base)
 {
@@ -69,8 +69,8 @@ static __always_inline __u32 append_group(struct answer *answer, __u32 at, __u32
 	if (!(elided >> index & 1))
 		return append_number(at, index ? ':' : 0, group, 16);
 	/*
-	 * The first elided group writes one colon of "::", and the next normal group writes the other. If the address
-	 * ends in "::", group 7 writes the second colon.
+	 * Append only the first colon of "::", because the next group is printed with its own leading colon. If no
+	 * group follows, as in "2001:db8::", append the second colon too (at index 7).
 	 */
 	return index == 7 || !(elided << 1 >> index & 1) ? append_byte(answer, at, ':') : at;
 }

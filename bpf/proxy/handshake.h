@@ -193,9 +193,9 @@ static __always_inline enum step hook_track_header(hook_context *context, struct
 	if (!is_later_fragment)
 		return track_request_before_header(context, scratch);
 	/*
-	 * Drop non-first fragments until the target has the PROXY header. Otherwise a client could forge that header:
-	 * it could send a packet's first fragment during its previous connection, and the rest now. The target would
-	 * read the reassembled packet as the header.
+	 * Drop non-first fragments until the target has the PROXY header. The target may still hold a first fragment
+	 * from the client's previous connection. By completing that packet now, the client could deliver a forged PROXY
+	 * header.
 	 */
 	return scratch->entry.flow.answered & ANSWERED_DELIVERED ? STEP_TRANSLATE :
 								   refuse(scratch, REASON_HEADER_PENDING);

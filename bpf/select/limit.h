@@ -156,9 +156,8 @@ __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool sour
 	if (!entry)
 		return REASON_NONE;
 	/*
-	 * Despite this check, the target can exceed its connection limit, because several CPUs can pass the check at
-	 * once. Also, with the PROXY protocol, SNI routes or UDP, a flow is counted some time after the check, so the
-	 * target may fill up in between.
+	 * The connection limit is not exact: other flows can fill the target between this check and the moment when
+	 * this flow is counted. That window is longer with UDP, SNI routes or the PROXY protocol.
 	 */
 	if (is_target_full(entry->flow.target, settings))
 		return REASON_TARGET_FULL;

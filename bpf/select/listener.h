@@ -54,8 +54,8 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 }
 
 /*
- * A quick test for a possible full-NAT reply, which is addressed to a NAT source address. The filter in cannot_be_vip()
- * contains those addresses as well as the VIPs.
+ * Whether a packet may be a full-NAT reply, addressed to a NAT source address. Despite its name, cannot_be_vip() works
+ * for this quick test, because its Bloom filter also contains the NAT source addresses.
  */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {
@@ -116,11 +116,11 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 	if (!packet)
 		return false;
 	/*
-	 * Assume that a packet on lo is for this host, so that local clients can use a new VIP before Weir has noticed
-	 * it. Exclude loopback addresses, because a target may listen there.
+	 * A local client may connect to a new VIP before Weir has noticed the address. So on lo, accept every
+	 * destination except loopback addresses, where a target may listen.
 	 *
-	 * The assumption is wrong if another host's address is routed to lo. To serve local clients without it, replace
-	 * :local-clients with "lo" in :interfaces, and use :xdp-mode :auto or :tc.
+	 * Limitation: if another host's address is routed to lo, it is accepted too. As a workaround, remove
+	 * :local-clients, add "lo" to :interfaces, and set :xdp-mode to :auto or :tc.
 	 */
 	if (service_flags & SERVICE_LOCAL_CLIENTS && packet->interface == LOOPBACK_INTERFACE &&
 	    !address_is_loopback(packet->family, packet->key.destination))

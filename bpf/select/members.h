@@ -37,8 +37,8 @@
  */
 #define SLOTS_PER_PART 96
 /*
- * The maximum number of has_slot_in_part() calls in one search. This covers a Maglev table of 8,209 slots, the largest
- * that is ever searched.
+ * has_slot() searches a Maglev table in parts of 96 slots. The largest table that it searches has 8,209 slots, which
+ * makes 86 parts.
  */
 #define PARTS_SEARCHED 86
 
@@ -168,7 +168,7 @@ static __always_inline int listed_member(struct group slice, __u32 n)
 enum serving {
 	SERVES_NEW,   /* tests whether the target accepts new connections */
 	SERVES_DATAGRAMS, /* for UDP flows: the target must be active or draining */
-	SERVES_IF_SELECTED,   /* tests whether the Maglev table selects this target for the packet */
+	SERVES_IF_SELECTED,   /* the Maglev table must select this target for the packet */
 };
 
 /* Checks whether a flow can keep its target under the current configuration. */

@@ -154,8 +154,8 @@ static __always_inline int datagram_target(const struct packet *packet, const st
 					   struct choice *choice, const __u64 *turn)
 {
 	/*
-	 * If the fast path cannot reach the selected target, the slow path repeats the selection. Use a counter or a
-	 * hash, so that both pick the same target. With a random number, that target would get less than its share.
+	 * Do not use a random number here. A target that only the slow path can reach would get too little traffic,
+	 * because both the fast path and the slow path would have to pick it by chance.
 	 */
 	const __u64 number = turn ? READ_ONCE(*turn) : hash_mix(choice->slot, packet->identification);
 

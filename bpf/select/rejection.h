@@ -14,8 +14,8 @@ static __always_inline bool is_always_answered(enum reason reason)
 /*
  * Whether to answer a dropped packet with an RST or an ICMP error.
  *
- * REASON_NO_TARGET can also mean that a peer's connection uses a target unknown to this node. Such a connection must
- * not be reset, so this function checks that the listener really has no target.
+ * For REASON_NO_TARGET, answers only if the listener has no target to offer. This avoids resetting a peer's healthy
+ * connection just because this node does not know its target.
  */
 __noinline bool is_rejected(struct packet *packet, enum reason reason)
 {

@@ -121,8 +121,8 @@ static __always_inline bool is_keepalive(const struct hello *hello, const struct
 }
 
 /*
- * Whether to drop a segment whose sequence numbers the caller has found to be wrong. Such a segment could disturb a
- * connection that is still being set up.
+ * Whether to drop a segment that has wrong sequence numbers. Such a segment could disturb a connection that is still
+ * being set up.
  */
 static __always_inline bool blocks_foreign(const struct hello *hello, const struct segment *segment)
 {
@@ -134,8 +134,8 @@ enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the cookie is valid, and the segment opens a new connection */
 	/*
-	 * The segment seems to have overtaken the connection's first segment, so Weir drops it. Its cookie would be too
-	 * easy to forge, because the check must accept HELLO_ROOM different sequence numbers instead of one.
+	 * The segment seems to have overtaken the connection's first segment, and Weir drops it. If any segment of the
+	 * ClientHello could open a connection, a valid cookie would be HELLO_ROOM times easier to guess.
 	 */
 	COOKIE_LATER_SEGMENT,
 };
@@ -165,16 +165,14 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * cookie_offset() returns 0 if the segment has a valid SYN cookie and starts at the client's first byte. Such a
-	 * segment opens a new connection. Exception: if an SNI-routed flow already exists, and the client has sent no
-	 * new SYN (FLOW_REOPENING is clear), the segment belongs to that flow.
+	 * The cookie is valid, and the segment starts at the client's first byte. If the client has an SNI-routed flow
+	 * and has sent no new SYN, the segment belongs to that flow. Otherwise it opens a new connection.
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * FLOW_REOPENING means that the client seems to be reconnecting. But a new connection's ClientHello fits in
-	 * HELLO_ROOM bytes, so a larger offset shows that the old connection is still in use. Clear the flag, unless
-	 * the flow has seen a FIN or RST: then the segment may just be late.
+	 * If the segment cannot be part of a new ClientHello, the client is still using its old connection, so clear
+	 * FLOW_REOPENING. Keep the flag after a FIN or RST, because the segment may just have been delayed.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -247,10 +245,8 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start checking for SNI timeouts. BPF timers cannot send packets, so a clone of this packet serves as the
-	 * timer: it loops through a veth pair, and triggers a check on each pass. See tick.h.
-	 *
-	 * Skip a packet with IP options, because the clone is also the template for the segments sent on a timeout.
+	 * Start the clock for SNI timeouts, which is driven by a clone of this packet (see tick.h). The packet must
+	 * have no IP options, because the clone is also used to build TCP segments.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);

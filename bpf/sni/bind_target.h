@@ -59,8 +59,8 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 			hello->tries = 0;
 			hello_set_timer(hello, jiffies());
 			/*
-			 * Try the next target. The new SYN is sent while handling a client's packet, so inject an empty
-			 * one.
+			 * Try the next target. Weir builds its SYN by rewriting a client packet, so inject an empty
+			 * client packet to trigger the retry.
 			 */
 			hello_inject(context, hello, hello->spans[0].to, 0);
 			return bind_drop(binding, REASON_SYN_REFUSED);

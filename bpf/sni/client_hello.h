@@ -20,8 +20,8 @@
 #define NAME_MAX_BYTES 254 /* including a trailing dot */
 
 /*
- * Return values for "parsing is not finished". They are negative, so that they differ from the final results in enum
- * hello_outcome.
+ * The parser returns these codes while it has not finished. They are negative to avoid clashing with its final results
+ * (enum hello_outcome).
  */
 #define READ_CONTINUE -1
 #define READ_MORE -2 /* the parser needs more bytes from the client */

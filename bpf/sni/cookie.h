@@ -56,14 +56,11 @@ static __always_inline __u32 cookie_period(__u32 hello_timeout, const struct set
 {
 	__u32 least = COOKIE_SECONDS * settings->hz;
 
-	/*
-	 * The SYN cookie must stay valid until hello_timeout. If the handshake's final ACK was lost or the connection
-	 * was evicted, only the cookie proves that a ClientHello belongs to a real connection.
-	 */
+	/* A late ClientHello may still need the cookie, for example if the handshake's final ACK was lost. */
 	return hello_timeout > least ? hello_timeout : least;
 }
 
-/* Hashes the addresses and ports of a client's packet with the cookies' secret. */
+/* Hashes the addresses and ports of a client's packet, using the SYN cookie secret as the key. */
 __noinline int tuple_hash(struct flow_key *key, __u32 salt)
 {
 	const struct hello_state *state = hello_state_find();

@@ -140,8 +140,8 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot that stores an evicted connection's SYN cookie. Eviction discards the connection's buffered data, so
- * its next segment must get an RST. Weir recognizes that segment because it acknowledges the cookie.
+ * Returns the slot that remembers an evicted connection by its SYN cookie. Weir must recognize and reset such a
+ * connection, because its buffered data is lost.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {

@@ -39,11 +39,7 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 	return !learnt->declines_sack || !is_recent(learnt->sack_seen, LEARNT_SECONDS * settings->hz);
 }
 
-/*
- * If a target's MSS is unusually small, remembers it for future clients and returns true.
- *
- * Ignores an MSS that is not below the client's, because some targets just echo the client's MSS.
- */
+/* Remembers a target's MSS for future connections if it is unusually small. Returns true in that case. */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)
 {
@@ -65,18 +61,13 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 }
 
 /*
- * Stops offering SACK for a day if the target declines it.
- *
- * Linux with SYN cookies declines SACK and window scaling together. So a target that declines window scaling during
- * that day would probably still decline SACK, and the day starts over.
+ * Records that a target declines SACK. Weir then stops offering SACK for a day. The one-day timer restarts whenever a
+ * SYN-ACK suggests that the target would still decline.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)
 {
-	/*
-	 * Once Weir stops offering SACK, it cannot see whether the target would still decline SACK. So watch window
-	 * scaling instead, which Linux declines together with SACK.
-	 */
+	/* A SYN-ACK reveals SACK support only if the SYN offered SACK. If it did not, use window scaling as a hint. */
 	bool declines_scale = cookie_scale(hello->cookie) != NO_SCALE && syn_ack->scale == NO_SCALE;
 
 	if (cookie_sack(hello->cookie) ? syn_ack->sack : !declines_scale || offers_sack(learnt, settings))

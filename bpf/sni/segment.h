@@ -93,7 +93,7 @@ __noinline bool segment_read(hook_context *context, struct packet *packet, struc
 	return true;
 }
 
-/* Stores the interface, the MACs and the VLAN tags with which a packet has arrived. */
+/* Saves a received packet's interface, MAC addresses and VLAN tags. */
 __noinline int arrival_store(hook_context *context, struct packet *packet, struct arrival *arrival)
 {
 	if (!packet || !arrival)
@@ -129,8 +129,8 @@ static __always_inline bool tags_push(hook_context *context, const struct arriva
  * Resizes the packet to "length" bytes, or as close as the kernel allows. "transport" is the offset of the transport
  * header.
  *
- * The two calls of bpf_skb_adjust_room() remove some bytes and add them back. Removing them makes the kernel cancel any
- * pending checksum offload. Adding them back keeps the final resize from failing on older kernels.
+ * Also cancels any pending checksum offload, which the kernel does as a side effect when headers are removed. The
+ * removed space is then added back, because bpf_skb_change_tail() could otherwise fail on older kernels.
  */
 __noinline bool buffer_resize(hook_context *context, __u32 transport, __u32 length)
 {

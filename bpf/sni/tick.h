@@ -25,10 +25,7 @@ static __always_inline bool is_due(__u32 time)
 /* Whether "time" is within the last "duration" jiffies. */
 static __always_inline bool is_recent(__u32 time, __u32 duration)
 {
-	/*
-	 * Do not use elapsed() here. The 32-bit clock wraps around, so elapsed() can return 0 for a very old time,
-	 * which would then count as recent.
-	 */
+	/* Do not use elapsed() here: it mistakes a time more than 2^31 jiffies ago for a future time, and returns 0. */
 	return jiffies() + 1 - time <= duration;
 }
 

@@ -109,8 +109,8 @@ static __always_inline int plan_fill(struct plan *plan, const struct xdp_md *con
 }
 
 /*
- * Writes the next packet's headers, or returns false if they do not fit. "words" is their length in 64-bit words, and
- * must be a constant. The length must include the port numbers.
+ * Writes the next packet's headers from a template. Returns false if the packet is too short. "words" is the number of
+ * 64-bit words to copy. It must be a constant, and large enough to cover the TCP or UDP ports.
  */
 static __always_inline int plan_write(struct plan *plan, const struct xdp_md *context, __u32 words, __be32 *client)
 {

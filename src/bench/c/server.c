@@ -16,7 +16,7 @@ static void listen_on(const char *port, int poll)
 	require(!setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) &&
 			!bind(listener, (struct sockaddr *)&address, sizeof(address)) && !listen(listener, 4096),
 		"listen");
-	/* Add the listening socket to epoll. The event loop recognizes this socket by is_server being false. */
+	/* Add the listening socket to epoll. is_server = false tells the event loop to call accept_all() for it. */
 	connection_new(listener, poll, NULL, false);
 }
 

@@ -80,8 +80,8 @@ static void print_log_end(void)
 }
 
 /*
- * The BPF objects share their maps. Returns the descriptor to reuse for this map, or -1 if no loaded object has the map
- * yet.
+ * Returns the descriptor of an already loaded map with the same name, or -1 if there is none. This lets the BPF objects
+ * share their maps.
  */
 static int shared_map(const struct bpf_map *map)
 {

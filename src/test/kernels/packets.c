@@ -234,8 +234,8 @@ static void write_target(int family, __u32 index, __u32 slice)
 	struct target target = { .port = htons(TARGET_PORT), .family = family };
 	struct target_key key = { .port = htons(TARGET_PORT), .family = family };
 	/*
-	 * The group's Maglev table has a single slot, which holds the target's index. It is the first of the slots
-	 * packed into this 64-bit map value.
+	 * Build a one-slot Maglev table that points to this target. Each value in the map "slots" packs four slots, and
+	 * this table uses only the first.
 	 */
 	__u64 word = index;
 	struct group group = { .offset = SLOTS_IN_WORD * index, .size = 1 };

@@ -18,8 +18,8 @@ public final class Main {
     private Main() {}
 
     public static void main(String[] arguments) {
-        // Set this property to start faster. Without it, Jetty starts the JMX server to look up the size of a
-        // reference.
+        // This property speeds up startup. Without it, Jetty starts the JMX server just to look up the JVM's pointer
+        // size.
         System.setProperty("org.eclipse.jetty.util.referencesPerCacheLine", "16");
         // Disable Groovy closures, so that picocli does not search every jar on the class path for Groovy.
         System.setProperty("picocli.disable.closures", "true");

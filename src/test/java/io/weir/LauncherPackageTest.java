@@ -74,7 +74,8 @@ class LauncherPackageTest {
     }
 
     /**
-     * The test interrupts the step that uses the temporary copy: building the JVM's class data sharing (CDS) archive.
+     * Packaging copies the jars in order to build the JVM's class data sharing archive. This test interrupts that
+     * build.
      */
     @Test
     void interrupted_packaging_removes_its_temporary_copy_of_the_jars() throws Exception {

@@ -30,7 +30,7 @@ public final class Program implements AutoCloseable {
         return new Program(new ProcessBuilder(command).redirectErrorStream(true).start());
     }
 
-    /** Waits for a text in the output. */
+    /** Waits until the program's output contains {@code text}. */
     public Program awaitOutput(String text) throws InterruptedException, TimeoutException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         synchronized (output) {
@@ -61,7 +61,7 @@ public final class Program implements AutoCloseable {
         return output.toString();
     }
 
-    /** Sends a signal by its name, as in {@code HUP}. */
+    /** Sends the process a signal, such as {@code "HUP"}. */
     public void signal(String name) throws IOException, InterruptedException {
         new ProcessBuilder("kill", "-" + name, String.valueOf(process.pid()))
                 .start()

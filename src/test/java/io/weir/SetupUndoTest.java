@@ -111,8 +111,7 @@ class SetupUndoTest extends SwitchoverFixture {
 
     @Test
     void undo_stops_weir_before_renaming_the_revisions_directory() throws IOException {
-        // Undo normally renames "revisions" to "revisions.old". Here that directory exists, and must not be
-        // overwritten.
+        // "revisions.old" already exists in this test, so undo must rename "revisions" to "revisions.old.2".
         assertThat(setup("--vip", "192.0.2.80", "--target", "192.0.2.21:80")).isZero();
         write("state/revisions.old/1", "first");
         Path revision = write("state/revisions/1", "second");
@@ -149,8 +148,7 @@ class SetupUndoTest extends SwitchoverFixture {
 
     @Test
     void undoing_a_setup_in_a_custom_etc_directory_keeps_the_state_files() throws IOException {
-        // These tests pass --etc, so setup writes the configuration to a directory other than /etc. Such a
-        // configuration may be meant for another host, so undoing it must not delete this host's state files.
+        // This host's state files must survive, because a setup with --etc may have been meant for another host.
         switchOver();
         Path revision = write("state/revisions/1", "past");
         assertThat(setup("--undo")).isZero();

@@ -10,8 +10,8 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * An admin API client with one persistent connection. It connects from the network namespace of the thread that created
- * it.
+ * An admin API client with one persistent connection. The connection uses the network namespace of the thread that
+ * called the constructor.
  */
 final class AdminApiConnection implements AutoCloseable {
 

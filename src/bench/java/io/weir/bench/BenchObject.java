@@ -47,8 +47,8 @@ final class BenchObject implements AutoCloseable {
         try (BpfObject object = BpfObject.open(name, elf)) {
             sizes.forEach((map, entries) -> object.map(map).maxEntries(entries));
             shared.forEach((map, existing) -> object.map(map).reuse(existing));
-            // The programs read their settings from the global variable settings_value, so back that variable with the
-            // shared settings map. Skip this for programs of older Weir releases, which have no such variable.
+            // Make the BPF global variable settings_value an alias for the shared settings map. Older Weir releases do
+            // not have this variable.
             if (shared.containsKey(MapShape.SETTINGS) && new String(elf, ISO_8859_1).contains("settings_value")) {
                 object.globalVariables().reuse(shared.get(MapShape.SETTINGS));
             }

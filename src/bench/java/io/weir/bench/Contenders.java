@@ -46,10 +46,7 @@ final class Contenders implements AutoCloseable {
         prototype.installFlows(connections);
     }
 
-    /**
-     * Gives the flows of the baseline load balancer ({@link Prototype}) idle times of up to one second, as under steady
-     * traffic.
-     */
+    /** Simulates steady traffic in {@link Prototype} by marking each flow as active within the last second. */
     void agePrototype() {
         prototype.age();
     }

@@ -49,7 +49,7 @@ interface ControlBenchmark {
         return Release.DCE33878;
     }
 
-    /** Returns the limit for a measurement, as a multiple of the baseline. Empty means no limit. */
+    /** Returns the highest acceptable ratio of a result to its baseline, or empty if there is no limit. */
     OptionalDouble maxRatio(String row, int size);
 
     /** Returns any performance goals that a result row must meet in addition to {@link #maxRatio}. */

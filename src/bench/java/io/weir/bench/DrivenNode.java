@@ -192,7 +192,7 @@ final class DrivenNode implements AutoCloseable {
         });
     }
 
-    /** A packet as the node sends it, and the time that the node's programs took for it. */
+    /** A forwarded packet, and the time that it spent in the node's BPF programs. */
     private record Forwarded(byte[] packet, int nanos) {}
 
     private Forwarded forward(byte[] frame, int interfaceIndex) {

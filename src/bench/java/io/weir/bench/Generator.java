@@ -12,7 +12,7 @@ import java.lang.foreign.ValueLayout;
 /** A traffic generator, made of the BPF programs in generator.bpf.c that send, redirect and count frames. */
 final class Generator implements AutoCloseable {
 
-    /** The size of the UDP frames. On a wire, the frame check sequence makes it 64 bytes. */
+    /** The size of the UDP frames: Ethernet's minimum of 64 bytes, minus the 4-byte frame check sequence. */
     static final int FRAME_BYTES = 60;
 
     private static final int BATCH_FRAMES = 1 << 14;

@@ -111,7 +111,7 @@ final class ManyConnections implements ControlBenchmark {
         Map<String, BpfMap> maps = new PinnedMaps(weir.pins()).openAll();
         try (Driver driver = new Driver();
                 FlowTable table = new FlowTable(weir.checkout(), maps::get)) {
-            // The node gives its only proxy and its only target the number 1.
+            // The node has one proxy and one target. Both have ID 1.
             table.add(
                     addresses,
                     WeirTables.TCP,

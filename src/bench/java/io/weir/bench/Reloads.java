@@ -13,7 +13,10 @@ final class Reloads implements Part {
     private static final int CHANGES = 2 * LargeConfig.PROXIES;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** The performance goal for a reload: each changed weight may take as long as this many memory accesses. */
+    /**
+     * The time budget of a reload, per changed weight. The unit is this machine's memory latency: at 100 ns, the budget
+     * is 0.31 ms.
+     */
     private static final int ACCESSES_PER_WEIGHT = 3_100;
 
     private int seed;

@@ -27,7 +27,7 @@ final class Router implements AutoCloseable {
     static final String CLIENT_MAC = "02:00:00:00:00:01";
     static final String BACKEND_MAC = "02:00:00:00:00:02";
 
-    /** The MAC address of both of the load balancer's interfaces. */
+    /** The load balancer uses this MAC address on both interfaces. */
     static final String BALANCER_MAC = "02:00:00:00:00:03";
 
     private final Namespaces namespaces;

@@ -34,7 +34,7 @@ public final class HiddenSecrets {
         return tree;
     }
 
-    /** Adds the current secrets to a configuration that omits them. To delete a secret, set it to null. */
+    /** Gives each secret that {@code tree} omits its current value. API clients send null to delete a secret. */
     public static Object restore(Object tree, Desired running) {
         Map<String, Object> current = ConfigTree.of(running);
         return fillIn(tree, path -> find(current, List.of(path.split("\\."))));

@@ -82,8 +82,8 @@ public record ManagedNode(
     }
 
     /**
-     * Accepts only the target files that are already in use, so that API callers cannot make the node read arbitrary
-     * files.
+     * Throws if a target's {@code :file} path is not already in the running configuration. This keeps API callers from
+     * making the node read arbitrary files.
      */
     public void requireKnownFiles(Stream<Target> targets) {
         FilePaths.newTargetFile(MappedList.of(operations.proxies().list(), ProxyStatus::proxy), targets, settings())
@@ -95,7 +95,7 @@ public record ManagedNode(
     /** Changes one target's weight atomically, so that concurrent changes to other targets are not lost. */
     @FunctionalInterface
     public interface Weights {
-        /** Sets the weight in the route for {@code source} or {@code hostname}, or else in the default group. */
+        /** {@code source} or {@code hostname} selects a route. If both are empty, the default group is changed. */
         void set(String proxy, Optional<Source> source, Optional<String> hostname, String target, int weight);
     }
 
@@ -135,7 +135,7 @@ public record ManagedNode(
         /** Empty unless {@code :revisions} is enabled. */
         Optional<? extends Revisions> revisions();
 
-        /** Returns each peer's configuration differences. The Optional is empty if the peer sent no configuration. */
+        /** Compares this node's configuration with each peer's. The Optional is empty if the peer does not respond. */
         Map<String, Optional<List<Change>>> diffToPeers();
 
         /** Compares the running configuration with the file. Empty if the node is not configured from a file. */

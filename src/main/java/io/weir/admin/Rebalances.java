@@ -57,7 +57,9 @@ public interface Rebalances {
         /** @param nowMs the time of a monotonic clock */
         RebalanceView step(long nowMs);
 
-        /** Ends the rebalance if it is still running, and returns its result. Callers must always call this last. */
+        /**
+         * Ends the rebalance and returns its result. Always call this, even if the rebalance has finished by itself.
+         */
         RebalanceView stop(String reason);
     }
 

@@ -9,7 +9,7 @@ import java.util.Optional;
  * The state of a target's circuit breaker.
  *
  * @param enabled whether errors open the circuit
- * @param errorRate the fraction of recent connections that failed; while half-open, of the trial connections
+ * @param errorRate the fraction of recent connections that failed. A half-open circuit counts only trial connections
  * @param why why the circuit opened, or empty
  * @param since when the circuit opened, or empty
  * @param isHeld whether an operator has forced the circuit open

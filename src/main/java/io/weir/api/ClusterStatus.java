@@ -16,8 +16,8 @@ import java.util.TreeSet;
  * @param nodes current and recent members, including this node
  * @param insecure whether other hosts can connect without a key
  * @param keys the number of encryption keys
- * @param behind the data still missing at startup
- * @param trouble why this node could not join
+ * @param behind describes what this node must still receive from its peers before it is ready
+ * @param trouble the reason why this node could not join the cluster
  * @param facts the replication status of target states
  * @param promoted the number of connections taken over from peers
  * @param refused counts of rejected peer traffic, by reason
@@ -38,7 +38,7 @@ public record ClusterStatus(
         Set<NodeId> withoutForwardSecrecy) {
 
     public enum State {
-        /** The settings do not enable a cluster. */
+        /** Clustering is not enabled in the settings. */
         DISABLED,
         RUNNING,
         /** This node did not join, because its name is already taken. */

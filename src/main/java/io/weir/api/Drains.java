@@ -51,7 +51,7 @@ public interface Drains {
         undrain(Optional.of(proxy), target);
     }
 
-    /** The drains of one target in all proxies, including finished ones. */
+    /** Returns the target's running and finished drains, across all proxies. */
     List<DrainReport> find(Endpoint target);
 
     /** All drains, including finished ones. */
@@ -62,6 +62,6 @@ public interface Drains {
         return find(target).stream().anyMatch(report -> !report.isOver());
     }
 
-    /** Subscribes to drains that begin or end. */
+    /** Subscribes to the notices that are sent when a drain begins or ends. */
     Subscription<DrainNotice> subscribe(int capacity);
 }

@@ -29,7 +29,7 @@ public interface Health {
         return of(proxy).stream().allMatch(TargetHealth::isHealthy);
     }
 
-    /** Returns the targets whose health prevents new connections. See {@link TargetHealth#isHealthy}. */
+    /** Returns the targets that are not healthy, as defined by {@link TargetHealth#isHealthy}. */
     default List<TargetHealth> unhealthy() {
         return list().stream().filter(target -> !target.isHealthy()).toList();
     }

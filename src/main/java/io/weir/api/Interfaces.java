@@ -13,8 +13,8 @@ public interface Interfaces {
     void attach(List<String> names);
 
     /**
-     * Detaches the data path from interfaces until {@link #attach} is called, even if they have a listener. Throws
-     * RefusedException (UNKNOWN_INTERFACE) if Weir knows no interface with one of these names.
+     * Detaches the data path from interfaces, even those with a listener, until {@link #attach} is called. Throws
+     * RefusedException (UNKNOWN_INTERFACE) if any of the names is unknown.
      */
     void detach(List<String> names);
 

@@ -85,9 +85,9 @@ public interface CommandServices {
     List<String> startupErrors(Path file, Desired desired);
 
     /**
-     * Returns the errors that reloading this file would cause.
+     * Returns the errors that a running node would report if it reloaded this file.
      *
-     * @param isReplacement true to check even if the node currently uses another file
+     * @param isReplacement true to find the node by the file's :pin-path; false to find the node started with this file
      */
     List<String> reloadErrors(Path file, boolean isReplacement);
 
@@ -113,7 +113,7 @@ public interface CommandServices {
 
     void writeRecord(Path file, String text);
 
-    /** Runs a command of this host, such as {@code systemctl}. Returns an error message; empty on success. */
+    /** Runs an external command, such as {@code systemctl}. Returns an error message, or empty on success. */
     Optional<String> run(List<String> command);
 
     /** Writes a file that only root and the service may read. */

@@ -191,8 +191,8 @@ public final class Membership implements AutoCloseable {
     }
 
     /**
-     * Sets the consumer of the target state that peers send. It must throw IllegalArgumentException for a malformed
-     * frame.
+     * Sets the handler for frames in which peers report target state. The handler must throw IllegalArgumentException
+     * if a frame is malformed.
      */
     public void onFacts(BiConsumer<NodeId, byte[]> consumer) {
         factReceiver = consumer;

@@ -44,7 +44,7 @@ public final class ConfigException extends RuntimeException {
         return findings;
     }
 
-    /** Returns the errors in the order of the file. */
+    /** Returns the errors in the order in which they appear in the file. */
     public List<ConfigError> errors() {
         return findings.stream()
                 .map(finding -> new ConfigError(finding.path(), finding.line(), finding.message()))

@@ -66,7 +66,7 @@ public final class ConfigText {
         }
     }
 
-    /** Prints a map or list. {@code printer} prints each value, and is told how many columns to indent it by. */
+    /** Prints a map or list. Calls {@code printer} with each value and its relative indentation. */
     private void printItems(Object value, String separator, int end, ObjIntConsumer<Object> printer) {
         boolean isMap = value instanceof Map<?, ?>;
         text.append(isMap ? '{' : '[');

@@ -184,8 +184,8 @@ public final class SharedText {
     }
 
     /**
-     * Edits the text of the configuration {@code before} so that it describes {@code after}, keeping its layout. If the
-     * edited text does not parse to {@code after}, generates a new text instead.
+     * Applies a configuration change to {@code text}, keeping its layout. Regenerates the text if patching does not
+     * produce the requested configuration.
      */
     public static String patch(String text, Desired before, Desired after, Function<String, Desired> reader) {
         String patched = TextPatch.apply(text, tree(before), tree(after));

@@ -108,8 +108,8 @@ final class HostSetup {
     }
 
     /**
-     * Whether to enable kernel IP forwarding. It is on by default, and is skipped only if all listeners use full NAT or
-     * DSR.
+     * Kernel IP forwarding is needed unless every listener added so far uses full NAT or DSR. Returns true before the
+     * first listener is added.
      */
     private boolean needsForwarding() {
         return hasNatListener || !hasNonNatListener;
@@ -137,8 +137,8 @@ final class HostSetup {
     }
 
     /**
-     * Enables route_localnet if needed. Attach the BPF programs first: once the sysctl is on, only they keep other
-     * hosts from reaching our loopback addresses.
+     * Enables route_localnet if needed. Call this after attaching the BPF programs. Without their filtering, the sysctl
+     * would expose 127.0.0.0/8 to other hosts.
      */
     private void enableLocalnet(String name) {
         if (needsLocalnet()) {

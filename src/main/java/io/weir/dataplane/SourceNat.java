@@ -76,8 +76,8 @@ final class SourceNat {
     }
 
     /**
-     * Records whether a listener translates between IPv4 and IPv6. {@link #startRouting} needs this to write the routes
-     * to local targets, so after a restart, call this method for every listener first.
+     * Records whether a listener translates between IPv4 and IPv6, which affects the routes to local targets. After a
+     * restart, call this for every listener before calling {@link #startRouting}.
      */
     synchronized void updateCrossFamily(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {

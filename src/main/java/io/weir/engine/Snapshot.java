@@ -177,7 +177,7 @@ public record Snapshot(
     public enum Purpose {
         /** A listener uses the interface. */
         LISTEN,
-        /** Replies of targets arrive on the interface. */
+        /** The interface receives replies from targets. */
         REPLY,
         /** The operator has explicitly attached the data path to the interface. */
         OPERATOR

@@ -13,8 +13,8 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * The retry timer for flows that both nodes claim to own. A node gives up a flow only after 2 s without packets, so
-     * wait a little longer than that.
+     * The retry timer for flows that both nodes claim to own. Such a conflict cannot be resolved until the flow has
+     * been idle on one node for 2 s, so the first retry waits 2.5 s.
      */
     private final Backoff conflicts = new Backoff(Duration.ofMillis(2_500));
 

@@ -155,8 +155,8 @@ final class FlowExchange {
      * <p>The replies may be routed through the peer, so the peer must have all our flows first.
      */
     private void probeAfterReconnect() {
-        // A target's reply to a keepalive probe may pass through the peer, so wait until the peer has all our flows.
-        // Otherwise the peer would forward the reply without NAT, and the client would answer with an RST.
+        // Delay the keepalive probes until the peer has all our flows. Otherwise the peer could forward a target's
+        // reply without NAT, and the client would answer with an RST.
         if (reconnecting.removeIf(peer ->
                 owners.outgoing(peer).filter(OutgoingStream::isSyncAcknowledged).isPresent())) {
             own.probeIdle();

@@ -27,8 +27,8 @@ final class FlowFingerprintSet {
     private final long secret;
 
     /**
-     * An open-addressing hash table. 0 means an empty slot. An entry's lowest bit is the mark for mark-and-sweep, which
-     * removes stale entries.
+     * The fingerprints, in an open-addressing hash table where 0 means an empty slot. {@link #sweep} uses the lowest
+     * bit of each entry to recognize stale entries.
      */
     private Slots slots = new Slots(MIN_SLOTS);
 
@@ -87,8 +87,8 @@ final class FlowFingerprintSet {
     }
 
     /**
-     * Adds a flow, replacing any flow with the same protocol, client and VIP. The added flow is not flagged; see {@link
-     * #flag}.
+     * Adds a flow, replacing any flow with the same protocol, client and VIP. Clears any mark that {@link #flag} has
+     * set on the replaced flow.
      */
     void put(long fingerprint) {
         int slot = slot(fingerprint);

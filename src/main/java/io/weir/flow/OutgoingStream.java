@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class OutgoingStream {
 
-    /** The most data that may await the peer's ACK: about 100,000 flow events. */
+    /** This limit allows about 100,000 unacknowledged flow events. */
     static final int MAX_UNACKNOWLEDGED_BYTES = 2 << 20;
 
     /** The send window for bulk transfers, in frames. It is small, to keep live updates fast. */

@@ -264,8 +264,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Applies the FIN and RST flags that a flow got just before it closed, if both changes are in the same batch. The
-     * flags would otherwise be lost, because {@link #apply} uses only each flow's last change.
+     * Recovers a closed flow's FIN and RST flags from its previous change in the batch. {@link #apply} would miss these
+     * flags, because it uses only each flow's last change.
      */
     private void applySkippedCloseFlags(
             List<Change> changes, long[] fingerprints, int index, long delayMillis, long now) {
@@ -314,7 +314,7 @@ final class ReplicatedFlows {
     private boolean reassign(FlowRecord flow, Map<NodeId, List<FlowRecord>> handovers) {
         NodeId other = owners.otherOwner(owner, flow).orElse(null);
         if (other == null) {
-            owners.requestFromOthers(owner, flow); // ask for a resend, in case this replica overwrote another peer's
+            owners.requestFromOthers(owner, flow); // another peer may have a different version of this flow
             return false;
         }
         List<FlowRecord> batch = handovers.computeIfAbsent(other, _ -> new ArrayList<>());
@@ -344,8 +344,8 @@ final class ReplicatedFlows {
         // This node still owns the flows in result.kept(), but the peer claims them too. Queue these flows, so that
         // their ownership is decided later.
         result.kept().stream()
-                // If this node stays the owner, the peer must keep a replica. So skip flows that the peer cannot store
-                // as replicas.
+                // Do not queue a flow that the peer's version cannot store as a replica. The peer would need that
+                // replica if it lost ownership.
                 .filter(flow -> owners.supports(owner, flow))
                 .forEach(flow -> requests.addConflict(flows.of(flow), owners.ownBucket(flow), now));
         if (!conflicts.isEmpty()) {

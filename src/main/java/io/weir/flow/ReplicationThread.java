@@ -30,8 +30,8 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationThread.class);
 
     /**
-     * Each connection causes several events, so this is enough for about one second at 16,000 connections/s. A full
-     * queue takes up to 10 MB.
+     * The queue holds about one second of flow events at 16,000 connections/s, with several events per connection. It
+     * takes up to 10 MB when full.
      */
     private static final int EVENT_QUEUE_CAPACITY = 65_536;
 
@@ -152,7 +152,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         return started;
     }
 
-    /** Returns each connected peer from which this node is still missing flows. */
+    /** Returns the connected peers whose flows are not yet fully replicated to this node. */
     public Set<NodeId> incomplete() {
         return incomplete;
     }

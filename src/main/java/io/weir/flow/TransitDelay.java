@@ -7,8 +7,8 @@ package io.weir.flow;
 final class TransitDelay {
 
     /**
-     * A replicated flow's age is corrected for network delay, unless the delay is below this value. Such a small delay
-     * is harmless, because the data path tolerates an age error of up to 500 ms.
+     * Replication delays below this value are too small to be worth adding to a flow's age. The data path tolerates an
+     * age that is off by up to 500 ms.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 

@@ -10,15 +10,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * After a failover, moves idle TCP flows to the new master. Normally, a node takes over a flow when one of its packets
- * arrives. Idle flows have no packets, so the new master's limits and admin commands would miss them.
+ * After a failover, moves idle TCP flows to the new master, so that its limits and admin commands apply to them. Busy
+ * flows need no help, because a node takes over a flow when it receives one of the flow's packets.
  *
- * <p>When a node gains a VIP, it therefore claims that VIP's flows. If only a gateway address moves, no flow matches
- * that address. So the old master also sends TCP keepalives to clients and targets. Their replies reach the new master,
- * which then takes over the flows.
+ * <p>The new master claims the flows of each VIP that it gains. In addition, the old master sends TCP keepalives to
+ * clients and targets, whose replies make the new master take over. The keepalives cover failovers that move only a
+ * gateway address and no VIP.
  *
- * <p>A cloud takes seconds to reroute a VIP. Until then, those replies reach the old master, which takes the flows
- * back. So after the rerouting, the new master claims the flows and sends its own keepalives; see {@link #routed}.
+ * <p>A cloud takes seconds to reroute a VIP, so the replies may still reach the old master, which takes the flows back.
+ * After the rerouting, the new master claims the flows again and sends its own keepalives; see {@link #routed}.
  */
 final class VipMoves {
 

@@ -51,7 +51,7 @@ public final class InterruptiblePoll {
         return pollFds.get(JAVA_SHORT, 6) != 0;
     }
 
-    /** Allocates two struct pollfd. Each is two ints: the descriptor, then "events" and "revents" packed together. */
+    /** Builds a {@code struct pollfd[2]}. Each POLLIN int fills two 16-bit fields: "events" and "revents" (0). */
     private MemorySegment pollFds() {
         return NativeFunction.ints(input.number(), Libc.POLLIN, wakeUp.number(), Libc.POLLIN);
     }

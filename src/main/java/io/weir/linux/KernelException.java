@@ -16,7 +16,7 @@ public final class KernelException extends RuntimeException {
     private final int errno;
     private final String log;
 
-    /** Describes a failed operation, such as "attach weir_xdp to eth0". The errno may be negative, or 0 for none. */
+    /** Describes a failed operation, such as "attach weir_xdp to eth0". The errno's sign is ignored; 0 means none. */
     public KernelException(String operation, int errno) {
         this(operation, errno, "");
     }

@@ -9,11 +9,11 @@ import java.util.Objects;
 import java.util.RandomAccess;
 
 /**
- * An immutable list with extra values attached to it. These values are called notes.
+ * An immutable list that also carries extra values, called notes.
  *
- * <p>Notes let Weir add a field to a record of the public API. A new record component would break the record patterns
- * in users' programs, and Java records cannot have other instance fields. So the record attaches the new field (a
- * "hidden field") as a note to a list that it already has. The list need not be related to the field.
+ * <p>Adding a component to a public Java record would break the record patterns in users' programs. Instead,
+ * Weir stores each new field as a note on one of the record's existing lists. For example, a Proxy keeps its
+ * options on its list of SNI routes, although the two are unrelated. Such fields are called hidden fields:
  *
  * <pre>
  * record              list                        hidden fields
@@ -46,8 +46,8 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     /**
      * Returns a copy of the list with an extra value, {@code note}, attached.
      *
-     * @param defaultValue the note's default. It is also the key under which the note is stored, so each note on a list
-     *     needs a different default
+     * @param defaultValue the value to assume for a list without this note. Two notes on one list must have different
+     *     defaults, or one overwrites the other
      */
     public static <T, N> List<T> of(List<T> elements, N note, N defaultValue) {
         if (!(elements instanceof AnnotatedList) && Objects.equals(note, defaultValue)) {

@@ -93,7 +93,7 @@ public record Cluster(
     /**
      * Which state the nodes share.
      *
-     * @param checkers how many nodes check each target if health is shared; empty for all nodes
+     * @param checkers how many nodes check each target when health is shared. If empty, all nodes do
      */
     public record Sync(boolean health, boolean circuitBreaker, boolean drain, boolean conntrack, OptionalInt checkers) {
 

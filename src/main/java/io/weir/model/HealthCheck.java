@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
  * The settings of a health check.
  *
  * @param path the path of the HTTP request
- * @param timeout the time limit of one check; it may exceed the interval, and the checks of a target never overlap
+ * @param timeout the time limit of one check. If a check takes longer than the interval, the next check waits
  * @param healthyThreshold how many successes in a row make the target healthy
  * @param unhealthyThreshold how many failures in a row make the target unhealthy
  * @param expectedCodes the HTTP statuses that count as a success
@@ -90,8 +90,8 @@ public record HealthCheck(
     /**
      * Returns a copy that expects these HTTP status codes.
      *
-     * <p>A check's {@link #options()} are attached to its list of codes, as an {@code AnnotatedList}. If {@code codes}
-     * is such a list from another check, the copy gets that check's options too.
+     * <p>Caution: {@code a.withCodes(b.expectedCodes())} can also copy b's {@link #options()}, because the options are
+     * stored in the same {@link AnnotatedList} as the codes.
      */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));

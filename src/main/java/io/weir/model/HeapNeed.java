@@ -95,7 +95,7 @@ public final class HeapNeed {
         return configBytes(group) + group.targets().size() * stateBytes(true); // assume that all are health-checked
     }
 
-    /** Returns an error message if the configuration plus {@code extra} bytes exceeds a heap of {@code limit} bytes. */
+    /** Returns an error message if the heap is too small to hold the configuration and {@code extra} more bytes. */
     public static Optional<String> shortage(Desired desired, long extra, long limit) {
         long need = of(desired) + extra;
         return need <= limit

@@ -19,7 +19,7 @@ public final class PoolRules {
     private final Set<List<Optional<Prefixes>>> seenLists = new HashSet<>();
     private int prefixCount;
 
-    /** A violated rule. {@code key} is the configuration key of the proxy option that violates the rule. */
+    /** A violated rule. {@code key} names the offending proxy option, such as "mode". */
     public record Violation(String key, String text) {}
 
     public PoolRules(Settings settings) {

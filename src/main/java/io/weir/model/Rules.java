@@ -219,8 +219,8 @@ public final class Rules {
     }
 
     /**
-     * Returns the sum of the weights if it should be 100 but is not. The sum must be 100 in a group of 2 to {@link
-     * Group#MAX_PERCENT_TARGETS} targets, because such a group's weights are percentages.
+     * Checks that percentage weights add up to 100, and returns their actual sum if they do not. Weights are
+     * percentages in groups of 2 to {@link Group#MAX_PERCENT_TARGETS} targets.
      */
     public static OptionalInt wrongSum(List<Integer> weights) {
         int sum = weights.stream().mapToInt(Integer::intValue).sum();

@@ -4,8 +4,8 @@ package io.weir.model;
 import java.util.Optional;
 
 /**
- * The text by which an operator's command refers to targets. It can be an IP address ({@code 10.0.0.1}), a host name
- * ({@code app.example} or {@code app.example:80}), or a target's configured name.
+ * A command argument that selects targets. It can be an IP address ({@code 10.0.0.1}), a host name ({@code app.example}
+ * or {@code app.example:80}), or a target's configured name.
  */
 public record TargetName(String text) {
 

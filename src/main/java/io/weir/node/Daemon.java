@@ -158,8 +158,8 @@ public final class Daemon implements Configurations, AutoCloseable {
     }
 
     /**
-     * Reloads if the configuration file itself changed during startup. A ".checksum" difference is ignored, because it
-     * comes from a separate access list file.
+     * Reloads if the configuration file was edited during startup. Ignores edits to access list files, which show up as
+     * changed checksums.
      */
     private void reloadIfChanged(ConfigSource config) {
         try {

@@ -220,8 +220,8 @@ public final class Node implements AutoCloseable {
         this.operations = new NodeOperations(local, sharedConfig.revisions(), this::applySettings);
         clusterService.ifPresent(cluster -> {
             cluster.start(engine, probes, dataplane, scheduler);
-            // The cluster uses the engine, so it must close first. Resources close in reverse order, so add the cluster
-            // here, even though it was already added before the engine.
+            // Resources close in reverse order. Add the cluster a second time, so that it closes before the engine,
+            // which it depends on.
             resources.add(cluster, ClusterService::close);
         });
 

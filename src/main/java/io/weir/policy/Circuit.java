@@ -29,9 +29,9 @@ import java.util.OptionalLong;
  * fewer than min-requests connections in the window, only error-threshold applies. An open circuit counts nothing. If
  * the circuit breaker is disabled on this node, the circuit is closed unless it is held.
  *
- * <p>A half-open circuit admits half-open-requests trial connections. It closes if they succeed and no RST follows
- * within {@link #SETTLE_MS}. The target's weight rises during the trial. If too few clients connect, the circuit closes
- * once the target has had its full weight for reset-timeout.
+ * <p>A half-open circuit admits a few trial connections ({@code :half-open-requests}) while the target's weight rises.
+ * It closes if they succeed and no RST follows within {@link #SETTLE_MS}. If too few clients connect to complete the
+ * trial, the circuit closes anyway, after a further wait at full weight ({@code :reset-timeout-ms}).
  */
 public sealed interface Circuit {
 

@@ -76,8 +76,8 @@ public sealed interface Drain {
         }
 
         /**
-         * The number of connections left on all nodes, including half-open ones. Count them only after the target's
-         * weight has become 0.
+         * Reports how many connections the target still has on all nodes, including half-open ones. The count is valid
+         * only if it was taken after the target's weight became 0.
          *
          * @param uncounted the peers that have not reported yet
          */

@@ -3,7 +3,7 @@ package io.weir.policy;
 /**
  * The reason why a target gets no new connections, whatever its configured weight.
  *
- * @param cause the kind of exclusion; never a cause that only lowers the weight
+ * @param cause any cause except HALF_OPEN and RECOVERING, which only lower a target's weight
  * @param detail human-readable details, such as "connection refused"; may be empty
  */
 public record Exclusion(Cause cause, String detail) {

@@ -16,7 +16,7 @@ public record HybridClock(HybridTime time) {
         return new HybridClock(new HybridTime(0, 0, node));
     }
 
-    /** Returns a later clock, even if the wall time has not advanced. */
+    /** Advances the clock. Its timestamp increases even if the wall time has not. */
     public HybridClock tick(long wallMs) {
         return wallMs > time.millis()
                 ? new HybridClock(new HybridTime(Math.min(wallMs, HybridTime.MAX_MILLIS), 0, time.node()))

@@ -48,10 +48,10 @@ public final class Maglev {
     }
 
     /**
-     * Fills a table.
+     * Fills a Maglev table.
      *
      * @param names the targets' distinct hash keys, in any order
-     * @param weights the relative weight of each target; 0 for no slot; not all 0
+     * @param weights the targets' relative weights; at least one must be positive. A target with weight 0 gets no slots
      * @param size the number of slots: 1 or a prime
      * @return for each slot, the position of its target in {@code names}
      */

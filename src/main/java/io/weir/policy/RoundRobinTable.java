@@ -63,8 +63,8 @@ public final class RoundRobinTable {
     }
 
     /**
-     * Returns how much to delay each target's turns, as a fraction of the gap between two of its turns. This staggers
-     * targets of equal weight.
+     * Gives each target a phase between 0 and 1, to spread targets of equal weight over the cycle. For example, the
+     * weights A=3, B=1, C=1, D=1 give the order ABACAD instead of AABCDA.
      */
     private static double[] phases(int[] weights) {
         double[] phases = new double[weights.length];

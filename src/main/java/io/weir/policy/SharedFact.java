@@ -34,7 +34,7 @@ public sealed interface SharedFact {
      *
      * @param verified false if "healthy" is only provisional, for example because the node has stopped checking the
      *     target
-     * @param manual whether an operator set the result, which then holds until the checks change the target's status
+     * @param manual true if an operator set the status. This overrides the health checks until their result changes
      */
     record Health(boolean healthy, String error, boolean verified, boolean manual, HybridTime at)
             implements SharedFact {
@@ -68,7 +68,7 @@ public sealed interface SharedFact {
      * A circuit breaker's shared state. In a conflict, the higher epoch wins.
      *
      * @param epoch incremented each time the circuit closes
-     * @param held true if an operator opened the circuit, which then only an operator can close
+     * @param held true if an operator opened the circuit; it then stays open until an operator closes it
      */
     record Circuit(long epoch, boolean open, boolean held, String reason, HybridTime at) implements SharedFact {
 

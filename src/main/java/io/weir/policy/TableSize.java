@@ -14,7 +14,7 @@ public final class TableSize {
 
     private static final int PREFERRED_MIN = 4099;
 
-    /** We aim for at least this many slots per target, to match the weights within 0.5 %. */
+    /** With at least this many slots per target, rounding changes a target's share by at most about 0.5 %. */
     private static final int SLOTS_PER_SHARE = 100;
 
     /** With more targets than this, we cap the table size, because large tables are slow to fill. */

@@ -4,9 +4,9 @@ import io.weir.model.WhenNoTarget;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Why a target is only presumed unhealthy. Such a target can still be used as a last resort. */
+/** Why a target counts as unhealthy without having failed this node's checks. Such targets are a last resort. */
 public enum UnhealthyOrigin {
-    /** The normal case: the target is either healthy or known to be unhealthy. */
+    /** The normal case: the target's health status is not in doubt. */
     NONE,
     /** The target passed this node's last check, but a peer reports it as failed. The peer itself may be at fault. */
     REPORTED,

@@ -127,8 +127,8 @@ public final class Weights {
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);
-            // If no target is fully available, fall back to the configured weights. Otherwise a target with a half-open
-            // circuit breaker could be the only one with any weight, and get all the traffic.
+            // If no target is fully available, fall back to the configured weights. This keeps a single target with a
+            // half-open circuit breaker from getting all the traffic.
             exact[i] = anyAvailable ? share(candidate) : lastResortShare(candidate, rejects);
             if (!candidate.isSpare()) {
                 configured.accept(candidate.weightPerAddress());

@@ -20,7 +20,7 @@ import javax.net.ssl.SSLException;
 /** Finds out why a connection failed. Errors that share one JDK exception class are told apart by their message. */
 final class FailureClassifier {
 
-    /** The errors that this host causes: ENOBUFS, ENOMEM, EMFILE, ENFILE, and EPERM from the local firewall. */
+    /** The messages of local errors: ENOBUFS, ENOMEM, EMFILE, ENFILE, and EPERM (from this host's firewall). */
     private static final List<String> LOCAL_PROBLEMS =
             List.of("No buffer space", "Cannot allocate memory", "Too many open files", "Operation not permitted");
 

@@ -113,8 +113,8 @@ public final class HealthProber implements AutoCloseable {
 
         /** Whether this check may have failed only because our own link was still down. If so, it should be retried. */
         boolean mayHaveBegunWithoutLink(CheckResult result) {
-            // Use the previous check's error to tell whether our own link was down. Link events cannot be used for
-            // this, because they may arrive after this result.
+            // Infer the state of our link from the previous check's error, because link up/down events may arrive too
+            // late.
             return track.status() == Status.UNHEALTHY
                     && last.orElse(null) instanceof CheckResult.Failed previous
                     && previous.error().isLocalFault()

@@ -25,7 +25,7 @@ final class HostsFile {
     private final Path file;
     private Optional<Version> cachedVersion = Optional.empty();
 
-    /** Caches lookup results. The whole file is not cached, as ad blockers can add over 100,000 names to it. */
+    /** Caches only the names that were looked up, because ad blockers can add over 100,000 names to the file. */
     private final Map<String, List<IpAddress>> names = new HashMap<>();
 
     HostsFile(Path file) {

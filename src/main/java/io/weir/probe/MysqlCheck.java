@@ -35,7 +35,7 @@ record MysqlCheck() implements Check {
 
     private static final int SIGNATURE_BYTES = 64;
 
-    /** The highest MySQL packet sequence id that the check sends during login. */
+    /** Give up on a login after this packet sequence number, so that a server cannot prolong it forever. */
     private static final int LAST_LOGIN_PACKET = 15;
 
     /**

@@ -101,8 +101,8 @@ public final class NameWatch implements AutoCloseable {
     }
 
     /**
-     * Estimates the heap use of a name's current and former addresses. A former address counts only a quarter, because
-     * it has no health checks or metrics.
+     * Estimates the heap use of a host name's addresses. A former address has no health checks or metrics, so we assume
+     * that it needs a quarter as much memory as a current address.
      */
     private long heapUse(NameStatus name) {
         return budget.need(name.host(), name.addresses().size() + name.former().size() / 4);
@@ -124,7 +124,7 @@ public final class NameWatch implements AutoCloseable {
     }
 
     /**
-     * Saves DNS results that were obtained outside this class in the cache file.
+     * Updates the cache file with the results of the caller's own DNS lookups.
      *
      * @param names the addresses of each host name. An empty list does not overwrite the cached addresses
      */

@@ -41,8 +41,8 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns a copy that connects the way the proxy does, e.g. with a PROXY header. By default, this does not apply to
-     * a check whose port differs from the target's port.
+     * Returns a copy of this probe that uses the proxy's PROXY protocol and DSR settings. By default, a probe of a
+     * separate health check port ignores these settings.
      */
     public Probe behind(Proxy proxy) {
         List<Integer> codes = AnnotatedList.of(check.expectedCodes(), List.of(proxy), List.of());

@@ -53,7 +53,7 @@ public final class ProcessReaper implements AutoCloseable {
             });
         }
         endedSessions.add(pid);
-        // A command such as ssh may start a daemon on purpose, so spare daemons if the command exited by itself.
+        // Do not kill daemons if the command exited by itself. A command such as ssh may start one on purpose.
         if (!exitedItself) {
             endedMarkers.add(marker);
         }

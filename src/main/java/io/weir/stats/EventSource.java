@@ -11,7 +11,7 @@ public interface EventSource extends AutoCloseable {
     /** Waits until there are events to read, or for the timeout. May return earlier. */
     default void await(int timeoutMillis) {}
 
-    /** Wakes up {@link #await}, and makes later calls of it return at once. Thread-safe. */
+    /** Makes current and future calls to {@link #await} return immediately. Thread-safe. */
     default void cancelAwait() {}
 
     /** Stops reading. Unread events stay for the next reader. */

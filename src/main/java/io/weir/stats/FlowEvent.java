@@ -19,7 +19,7 @@ public sealed interface FlowEvent {
     Connection connection();
 
     /**
-     * The connection of the event.
+     * The connection that an event refers to.
      *
      * @param proxy the proxy's name; empty if the proxy was removed before the event was read
      * @param target the target; empty if it was removed before the event was read

@@ -29,7 +29,7 @@ public final class FlowStream implements AutoCloseable {
      */
     private static final long PAUSE_NANOS = 5_000_000L;
 
-    /** The pause between event batches if flows are replicated. It is short, so that peers get updates quickly. */
+    /** A node that replicates flows uses this shorter pause, so that its peers get updates quickly. */
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
     /**

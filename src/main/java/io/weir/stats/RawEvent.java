@@ -49,8 +49,8 @@ public record RawEvent(
     /**
      * Asks user space to send TCP keepalives to both ends of a connection.
      *
-     * @param isDeleted true if Weir is resetting the connection. The answers to the keepalives reveal the sequence
-     *     numbers that the RSTs need
+     * @param isDeleted true if the connection was deleted and must be reset. Weir learns the sequence numbers for the
+     *     RSTs from the keepalive replies
      */
     public record ProbeDue(boolean isDeleted) implements Change {}
 }

@@ -31,8 +31,8 @@ public interface TrackedFlows {
     List<TrackedFlow> find(List<Cursor> keys);
 
     /**
-     * Removes flows from the table and returns when this is done. Both endpoints of a TCP connection are reset soon
-     * afterwards. Flows that no longer exist are ignored.
+     * Removes flows from the table synchronously. Both endpoints of a TCP connection are reset soon afterwards. Flows
+     * that no longer exist are ignored.
      */
     void end(List<Flow> flows);
 }

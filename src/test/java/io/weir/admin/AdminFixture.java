@@ -88,7 +88,7 @@ public final class AdminFixture implements AutoCloseable {
     public final Map<Endpoint, TargetLatencies> latencies = new ConcurrentHashMap<>();
     public final Feed<FlowEvent> events = new Feed<>();
     public final Feed<Sourced<FlowEvent>> sourcedEvents = new Feed<>();
-    /** Tests publish the results of DNS lookups through this feed. */
+    /** Lets a test publish fake DNS lookup results. */
     public final Feed<NameStatus> lookups = new Feed<>();
     /** The number of active connections that the fake data path reports for each target. */
     public final AtomicLong activeConnections = new AtomicLong();

@@ -33,7 +33,7 @@ class JoiningAddressesTest {
     }
 
     @Test
-    void the_timeout_for_a_seed_to_join_restarts_after_the_seed_refuses_a_connection() {
+    void a_refused_connection_to_a_seed_resets_the_join_timeout() {
         assertThat(search.joining(_ -> false, 0)).containsExactly(SEED);
         assertThat(search.joining(_ -> true, TIMEOUT_NANOS)).isEmpty();
         assertThat(search.joining(_ -> false, TIMEOUT_NANOS + 1)).containsExactly(SEED);

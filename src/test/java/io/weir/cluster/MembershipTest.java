@@ -36,7 +36,7 @@ class MembershipTest {
 
     private static final Keyring OTHER_KEYS = Keyring.parse("keys", "02".repeat(32));
 
-    /** A wait that ends before the join timeout, so that a test cannot pass merely because the join timed out. */
+    /** Shorter than the join timeout, so that a test cannot pass just because the node gave up joining. */
     private static final Duration BEFORE_JOIN_TIMEOUT = PeerSearch.JOIN_TIMEOUT.minusSeconds(5);
 
     private static void awaitAndPrintTime(String description, BooleanSupplier condition) {

@@ -50,7 +50,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Makes random valid configurations, always the same for the same seed. */
+/** Generates random valid configurations. The output depends only on the seed. */
 final class RandomConfig {
 
     private final Random random;

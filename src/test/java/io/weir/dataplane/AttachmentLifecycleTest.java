@@ -144,8 +144,7 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
                 dataplane.apply(new Write.Attach(
                         "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.NATIVE)));
             }
-            // Turn IP forwarding off. This simulates a node that has so far used only full NAT, which needs no IP
-            // forwarding.
+            // Simulate a node that has used only full NAT so far, and has therefore left IP forwarding off.
             namespaces.run("lb", "echo 0 >/proc/sys/net/ipv4/conf/front/forwarding");
             try (KernelDataplane restarted = open(settings)) {
                 assertThat(sysctls()).contains("ipv4/conf/front/forwarding 0");

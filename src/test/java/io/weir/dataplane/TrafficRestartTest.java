@@ -37,8 +37,8 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Connection connection = lab.new Connection(server, TrafficLab.VIP)) {
             try (first) {
-                // Make the next start rebuild the Bloom filter of VIPs. To do so, add and remove a wildcard listener,
-                // which leaves the filter matching every address.
+                // Weir rebuilds its Bloom filter of VIPs at startup only if the filter matches every address. Put the
+                // filter in that state by briefly adding a wildcard listener.
                 first.apply(new Write.PutService(wildcardKey, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(wildcardKey));
                 first.apply(new Write.RemoveService(

@@ -39,7 +39,7 @@ class SchedulerTest {
     }
 
     @Test
-    void a_periodic_task_keeps_being_scheduled_after_it_throws() throws InterruptedException {
+    void a_periodic_task_runs_again_after_throwing_an_exception() throws InterruptedException {
         scheduler.every("failing", INTERVAL, () -> {
             runs.release();
             throw new IllegalStateException("expected by the test");

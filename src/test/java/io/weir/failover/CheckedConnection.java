@@ -16,7 +16,7 @@ final class CheckedConnection {
     /** The interval between two requests of a busy connection. */
     private static final long REQUEST_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(DrillProtocol.INTERVAL_MILLIS);
 
-    /** The timeout after which an answer is overdue. It allows for several TCP retransmissions. */
+    /** A connection is stalled if it waits longer than this for data. This allows for several TCP retransmissions. */
     private static final long STALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     /** The traffic pattern of a test connection. */

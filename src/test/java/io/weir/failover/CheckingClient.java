@@ -65,7 +65,7 @@ public final class CheckingClient implements AutoCloseable {
     }
 
     /**
-     * Tells the client when the test injected the fault. The client then measures the survival of all connections that
+     * Sends the client the time of the injected fault. The client then measures the survival of all connections that
      * were established before that time.
      */
     public void faultInjected(Instant time) {

@@ -125,9 +125,10 @@ public final class ClientProcess {
     }
 
     /**
-     * Opens the connections that are due. Short-lived connections are opened one tick late, so that {@code select()}
-     * runs first. Java frees the descriptors of closed sockets only in that call, and the process could otherwise run
-     * out of them.
+     * Opens the connections that are due.
+     *
+     * <p>Java frees a closed socket's file descriptor only in the next {@code select()}. To avoid running out of
+     * descriptors, new short-lived connections are delayed by one tick, until that call has run.
      */
     private void openDue(long lastTick, long now) {
         for (int i = 0; i < HANDSHAKE_BATCH && !vacantSlots.isEmpty(); i++) {

@@ -32,7 +32,7 @@ final class FailoverMeasurement {
      */
     private static final long SYN_TIMEOUT_NANOS = SECOND_NANOS * 9 / 10;
 
-    /** The client checks its idle connections one after another. This is the interval between two checks. */
+    /** The delay between probing one idle connection and probing the next. */
     private static final long PROBE_INTERVAL_NANOS = TimeUnit.MICROSECONDS.toNanos(250);
 
     /** The groups of connections that are idle unless the test sends a request. */

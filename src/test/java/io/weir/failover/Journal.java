@@ -25,7 +25,6 @@ final class Journal {
         }
     }
 
-    /** @param file the log file, which is created with its directory if needed */
     Journal(Path file) {
         this.file = file.toAbsolutePath();
         try {

@@ -22,7 +22,7 @@ final class JvmCommands {
     static List<String> highPriority(Class<?> mainClass, String... arguments) {
         List<String> command =
                 new ArrayList<>(List.of("setsid", "nice", "-n", "-10", "sh", "-c", RAISE_AUTOGROUP_PRIORITY, "sh"));
-        // Turn off the C2 JIT compiler (level 4) in tests, which are too short to benefit. Benchmarks keep it on.
+        // Benchmarks use full JIT optimization (level 4). Tests are too short to benefit, so they use level 1.
         String jitOption = "-XX:TieredStopAtLevel=" + (Boolean.getBoolean("weir.quickStart") ? 1 : 4);
         command.addAll(normalPriority(jitOption, "256m", mainClass));
         command.addAll(List.of(arguments));

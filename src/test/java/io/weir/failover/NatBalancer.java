@@ -81,7 +81,7 @@ public final class NatBalancer implements Balancer {
     private final Path directory;
     private Optional<BackgroundProcess> daemon = Optional.empty();
 
-    /** Writes the nftables and conntrackd configuration of a host into the directory {@code directory}. */
+    /** Writes a host's nftables and conntrackd configuration files into {@code directory}. */
     public NatBalancer(Rack rack, Place place, Path directory) {
         this.rack = rack;
         this.place = place;

@@ -17,7 +17,7 @@ public final class Node implements AutoCloseable {
     private final Balancer balancer;
     private final Keepalived keepalived;
 
-    /** Creates the load balancer of a host. {@code hostDirectory} is the directory for the load balancer's files. */
+    /** Creates a host's load balancer, which keeps its files in {@code hostDirectory}. */
     public interface BalancerFactory {
         Balancer create(Rack rack, Place place, Path hostDirectory);
     }

@@ -31,7 +31,6 @@ public record Outcome(
         failures = Map.copyOf(failures);
     }
 
-    /** The results of a group; empty results if it had no connections. */
     public GroupResult of(Group group) {
         return held.getOrDefault(group, new GroupResult(0, 0, 0, List.of()));
     }

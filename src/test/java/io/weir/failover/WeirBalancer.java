@@ -45,7 +45,7 @@ public final class WeirBalancer implements Balancer {
     private final Path keyring;
     private Optional<BackgroundProcess> daemon = Optional.empty();
 
-    /** Creates a load balancer that keeps its files in the directory {@code directory}. */
+    /** Creates a load balancer that keeps its files in the given directory. */
     public WeirBalancer(Rack rack, Place place, Path directory) {
         this(rack, place, directory, UnaryOperator.identity());
     }

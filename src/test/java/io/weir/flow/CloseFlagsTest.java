@@ -84,9 +84,7 @@ class CloseFlagsTest {
         assertThat(peer.tables.replicas).isEmpty();
     }
 
-    /**
-     * A peer cannot report closed connections while its daemon is down. So the node finds them with keepalive probes.
-     */
+    /** Connections may close unnoticed while a peer's daemon is down. Keepalive probes detect them afterwards. */
     @Test
     void a_node_checks_for_dead_connections_after_a_peer_restarts() {
         nodes.openAndReplicate(owner, 1);

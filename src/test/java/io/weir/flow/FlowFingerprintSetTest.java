@@ -225,9 +225,8 @@ class FlowFingerprintSetTest {
         long[] sums = new long[Long.SIZE];
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
-            // Use Gaussian elimination to find a set of flows whose fingerprints XOR to zero. The caller splits the set
-            // in half, so the set's size must be even. To ensure that, set bit 0 in every fingerprint: this bit cancels
-            // out only in an even number of fingerprints.
+            // Use Gaussian elimination to find flows whose fingerprints XOR to zero. "| 1" guarantees an even number of
+            // flows, because an odd number of 1 bits cannot XOR to zero.
             long sum = FlowFingerprint.of(bucket.get(i), SECRET) | 1;
             BitSet subset = new BitSet();
             subset.set(i);

@@ -57,7 +57,7 @@ class PortReuseTest {
     }
 
     @Test
-    void if_two_flows_share_a_tuple_and_the_newer_closes_the_older_is_replicated_again() {
+    void closing_a_flow_restores_the_replica_of_an_older_flow_with_the_same_5_tuple() {
         LockstepCluster.Node node2 = openTwiceWithSameTuple();
         node2.close(1);
         nodes.start(node2, true);

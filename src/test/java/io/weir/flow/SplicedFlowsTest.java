@@ -62,7 +62,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void older_peers_stay_in_sync_when_plain_and_sni_routed_flows_replace_each_other() {
+    void older_peers_stay_in_sync_when_a_client_port_is_reused_with_and_without_sni_routing() {
         node1.open(1);
         nodes.run(SETTLE_TIME);
         node1.tables.own.clear();
@@ -90,8 +90,8 @@ class SplicedFlowsTest {
         nodes.run(SETTLE_TIME);
         node1.tables.onEvent((_, _) -> {});
         node1.openSpliced(1, 8);
-        // The offset changed from 7 to 8 without an event, so node2's copy is stale. Reconnecting a third node makes
-        // node1 rescan its table and update its checksum. The next checksum comparison must then repair node2's copy.
+        // The test suppressed the event for the new sequence offset (8), so node1 must rescan its flow table to notice
+        // the change. Trigger that scan by reconnecting a third node.
         nodes.relink(node1, olderNode);
         nodes.run(LockstepCluster.DIGEST_INTERVAL.multipliedBy(2));
         assertHasSplicedFlow(node2, 1, 8);

@@ -32,7 +32,7 @@ class UnknownTargetTest {
     }
 
     @Test
-    void the_backup_cannot_take_over_while_a_flow_uses_a_target_missing_from_the_backups_configuration() {
+    void the_backup_cannot_take_over_until_all_flows_to_an_unknown_target_have_closed() {
         master.close(2);
         assertThat(canTakeOver()).isFalse();
         master.close(3);

@@ -49,8 +49,8 @@ class VipMovesTest {
     }
 
     /**
-     * The new master takes a connection over when it sees one of the connection's packets. An idle connection sends
-     * none, so the old master sends a keepalive probe to provoke one.
+     * The new master takes over a connection when it sees the connection's traffic. To create traffic on idle
+     * connections, the old master sends TCP keepalives.
      */
     @Test
     void a_node_that_loses_the_vip_probes_its_idle_connections_once() {
@@ -69,10 +69,11 @@ class VipMovesTest {
         setAddresses(master);
         setAddresses(backup, VIP);
         nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));
-        // "backup" has just taken over both flows, but packets still reach "master", which then claims their flow
-        // back. "backup" releases a flow only if its own copy has been idle for 2 s:
-        // - Flow 0 gets a packet at once, before the 2 s have passed. So both nodes own the flow.
-        // - Flow 1 gets a packet after 4 s. So "backup" releases the flow, and only "master" owns it.
+        // "backup" has just taken over both flows, but the cloud still sends packets to "master". Each packet makes
+        // "master" reclaim that packet's flow.
+        //
+        // "backup" gives up a reclaimed flow only if the flow has been idle for 2 s. It therefore keeps flow 0
+        // (reclaimed at once) and gives up flow 1 (reclaimed after 4 s).
         master.receivePacket(0);
         nodes.run(Duration.ofSeconds(4));
         master.receivePacket(1);

@@ -246,8 +246,8 @@ class ClusterLabTest {
     private static boolean haveBothConnections() {
         JsonNode first = get(1, "cluster/sync");
         JsonNode second = get(2, "cluster/sync");
-        // Either node may own a connection, because a node takes it over on any packet, even a reply to a keepalive
-        // probe. So add up both nodes' counts.
+        // Add up both nodes' counts, because a connection can change owner at any time. Even a reply to a keepalive
+        // probe makes the receiving node the owner.
         return first.path("in-sync").asBoolean()
                 && second.path("in-sync").asBoolean()
                 && first.at("/peers/lb-2/shadows").asLong() >= 1

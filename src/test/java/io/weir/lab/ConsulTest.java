@@ -33,8 +33,8 @@ class ConsulTest {
     private static final int INSTANCES = 120;
 
     /**
-     * The number of round robin cycles to measure. If Weir wrongly keeps a removed instance, the real cycle is longer
-     * than expected. Measuring only one cycle could then miss that instance.
+     * The number of round robin cycles to measure. One is not enough to detect an extra instance: if the test expects A
+     * and B, but Weir also uses C, the first two connections could still go to A and B.
      */
     private static final int CYCLES = 2;
 
@@ -119,7 +119,7 @@ class ConsulTest {
 
     private Program startNode() {
         Weir weir = new Weir(balancer, "weir");
-        // Weir runs no health checks here, so an instance goes out of use only if Consul stops listing it.
+        // Weir's health checks are off, so Consul alone decides which instances get traffic.
         weir.writeConfig("""
                 {:proxies [{:name "web" :listen {:address "%s" :port %d} :algorithm :round-robin
                             :default-target {:srv "%s" :dns-refresh-seconds 1}}]

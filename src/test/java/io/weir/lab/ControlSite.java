@@ -75,8 +75,8 @@ final class ControlSite implements AutoCloseable {
     }
 
     /**
-     * Reloads the node with a new service on fresh ports, so that tests can share one node. The returned object shares
-     * this site, so closing it shuts down this site too.
+     * Reloads the running node with a new service on unused ports, which saves starting a node for each test. Closing
+     * the returned object shuts down the whole site.
      */
     ControlSite withNewService(int servers, String proxyOptions, String settings) {
         ControlSite next = new ControlSite(site, weir, 100 * ++serviceCount);

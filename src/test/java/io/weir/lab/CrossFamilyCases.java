@@ -24,8 +24,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Tests connections from IPv6 clients to IPv4 targets, and from IPv4 clients to IPv6 targets. The tests run in the
- * {@link OfficeNetwork} network.
+ * Tests connections from IPv6 clients to IPv4 targets, and from IPv4 clients to IPv6 targets. The test topology is
+ * {@link OfficeNetwork}.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

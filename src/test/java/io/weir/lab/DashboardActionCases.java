@@ -16,7 +16,7 @@ import io.weir.testing.Browser;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests the buttons that drain targets and change weights, in the browser of {@link DashboardTest}. */
+/** Tests the dashboard buttons that drain targets and change weights. Runs as part of {@link DashboardTest}. */
 abstract class DashboardActionCases {
 
     private final Browser browser;

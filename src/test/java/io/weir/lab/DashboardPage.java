@@ -11,7 +11,7 @@ import io.weir.testing.Browser;
 import java.util.Map;
 import java.util.Optional;
 
-/** Opens the dashboard of a node with a fake data path. */
+/** Controls a node's dashboard in a browser. The node uses a fake data path. */
 final class DashboardPage {
 
     static final String ENTER = "\uE007";

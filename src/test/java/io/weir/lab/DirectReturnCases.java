@@ -29,8 +29,8 @@ import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
 
 /**
- * Tests direct server return in the {@link OfficeNetwork} network. One server is on the same switch and is reached by its MAC
- * address. The other server is behind the router and is reached through a tunnel.
+ * Tests direct server return in an {@link OfficeNetwork}. One server is on the load balancer's switch and is reached by
+ * its MAC address. The other server is behind the router and is reached through a tunnel.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

@@ -13,7 +13,7 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.concurrent.FutureTask;
 
-/** A client's connection to a {@link NamedEchoServer} echo server behind an SNI route. */
+/** A client's connection to a {@link NamedEchoServer} behind an SNI route. */
 record EchoConnection(Socket socket) implements AutoCloseable {
 
     private static final int TIMEOUT_MS = (int) Await.DEFAULT_TIMEOUT.toMillis();
@@ -53,7 +53,7 @@ record EchoConnection(Socket socket) implements AutoCloseable {
         return new EchoConnection(socket);
     }
 
-    /** Connects, sends the bytes {@code firstBytes}, and returns the name of the server that answers. */
+    /** Connects, sends {@code firstBytes}, and returns the name of the server that answers. */
     static String respondingServer(Host client, String vip, int port, byte[] firstBytes) throws IOException {
         try (EchoConnection connection = open(client, vip, port)) {
             return connection.sendAndReadName(firstBytes);

@@ -59,7 +59,7 @@ class FaultTest {
         site.switchMode(mode, () -> weir.reconfigure(weir.configText(site.desired(SETTINGS.withXdpMode(mode), 100))));
     }
 
-    /** Also checks that the frames that the NIC refuses are counted as {@code redirect_lost}. */
+    /** Also checks that the refused frames are counted as {@code redirect_lost}. */
     @Test
     @Order(1)
     void forwarding_falls_back_to_tc_when_a_NIC_refuses_redirected_frames() throws Exception {

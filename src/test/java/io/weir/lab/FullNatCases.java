@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Tests full NAT in the {@link OfficeNetwork} network. The servers and their routes need no changes for this mode. */
+/** Tests full NAT in the {@link OfficeNetwork}. This mode needs no changes to the servers or their routes. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FullNatCases {
 

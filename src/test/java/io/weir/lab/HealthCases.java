@@ -116,7 +116,6 @@ abstract class HealthCases {
         Measurements.report("nginx was taken out of service for HTTP 500, a hang and a kill");
     }
 
-    /** Also checks that the "connections_fail" alert ends as soon as a connection succeeds. */
     @Test
     void a_problem_is_reported_if_a_healthy_server_has_no_route_to_the_clients() {
         ControlSite control = shared.withNewService(1, ":health-check {}", ":syn-timeout-sec 1");

@@ -44,7 +44,7 @@ final class ImpliedNetwork {
     final Set<IpAddress> nameServers = new LinkedHashSet<>();
     /** The IPv4 address of each host name. Names under {@code .invalid} have none. */
     final Map<String, IpAddress> hosts = new LinkedHashMap<>();
-    /** Maps each listening socket of the mock servers to the health checks that the socket must answer. */
+    /** Maps each mock server's address and port to the health checks that it must answer. */
     final Map<AddressPort, List<HealthCheck>> sockets = new LinkedHashMap<>();
     /** The addresses of the test clients. There is one address for each IP prefix in the access rules. */
     final Set<IpAddress> clients = new LinkedHashSet<>();

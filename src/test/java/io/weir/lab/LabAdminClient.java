@@ -65,7 +65,7 @@ record LabAdminClient(Host host) {
                 .toList();
     }
 
-    /** Returns the admin API's explanation for the current weight of a target of the proxy {@code web}. */
+    /** Asks the admin API why a target has its current weight. Targets are numbered from 1. */
     String reason(int targetNumber) {
         return get("health/web")
                 .path("targets")

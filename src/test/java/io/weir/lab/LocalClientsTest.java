@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Tests clients that run on the balancer itself. The node is configured for native XDP. The loopback interface does not
- * support native XDP, and local clients must be served nevertheless.
+ * Tests clients that run on the balancer itself. They must be served even in native XDP mode, which the loopback
+ * interface does not support.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -204,7 +204,7 @@ class LocalClientsTest {
         }
     }
 
-    /** The restart happens in the previous test, so that test must run first. */
+    /** Depends on the previous test, which restarts Weir. */
     @Test
     @Order(10)
     void ipv4_ipv6_translation_to_a_target_on_this_host_still_works_after_a_restart() throws IOException {
@@ -267,7 +267,7 @@ class LocalClientsTest {
     @Test
     @Order(2)
     void large_datagrams_of_a_local_client_reach_the_server_in_fragments() throws IOException {
-        // Weir fragments IPv4 datagrams. For IPv6, the client gets an ICMP error and then fragments them itself.
+        // With IPv4, Weir does the fragmenting. With IPv6, the client does it after receiving an ICMP error.
         for (DualStack address : List.of(LOOPBACK, OfficeNetwork.BALANCER)) {
             try (StrictUdpClient ipv4 = StrictUdpClient.open(office.balancer, address.v4(), 80);
                     StrictUdpClient ipv6 = StrictUdpClient.open(office.balancer, address.v6(), 80)) {

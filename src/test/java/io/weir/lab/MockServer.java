@@ -215,8 +215,8 @@ final class MockServer implements AutoCloseable {
     }
 
     /**
-     * Builds one reply for each "expect" step of a health check. The server does not wait for a send-only step: its
-     * data may arrive together with the next step's, and a second read would then hang.
+     * Builds one reply for each "expect" step of a health check. Send-only steps are skipped: TCP may merge two
+     * requests, so a server that called read() once per step could hang.
      */
     private static Stream<Reply> stepReplies(HealthCheck check) {
         return check.options().steps().stream()

@@ -144,8 +144,9 @@ final class OfficeNetwork implements AutoCloseable {
     }
 
     /**
-     * Returns the EDN configuration of one proxy per VIP. {@code extraEdn} is extra EDN for each proxy, in which the word
-     * {@code TARGET} is replaced with the target's address.
+     * Returns the EDN configuration of one proxy per VIP.
+     *
+     * @param extraEdn more settings for each proxy. Write {@code TARGET} as a placeholder for the target's address
      */
     static String proxies(int port, DualStack target, int targetPort, String extraEdn) {
         return VIP.both().stream()

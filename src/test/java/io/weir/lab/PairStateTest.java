@@ -251,8 +251,7 @@ class PairStateTest {
         Program empty = weir.launch("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pinPath()));
         empty.awaitLine(line -> line.contains(" ready: "));
         empty.stop();
-        // If two nodes have the same ID, the younger one is rejected, but only if it started more than 5 s after the
-        // other.
+        // Weir rejects a new node for having a duplicate ID only if the existing node started more than 5 s earlier.
         Await.until(
                 "the peer is more than 5 s old", () -> System.nanoTime() - readyAtNanos > TimeUnit.SECONDS.toNanos(5));
 

@@ -212,10 +212,6 @@ class PathMtuTest {
         setMtu(SMALL_MTU);
     }
 
-    /**
-     * Sets the link's MTU. Weir caches the MTU of its own link to the server, so for that link this method waits for a
-     * refresh.
-     */
     private void setMtu(int bytes) {
         bottleneckLink.mtu(bytes);
         if (bottleneckLink == links.get(1 + Bottleneck.SERVER_CABLE.ordinal())) {

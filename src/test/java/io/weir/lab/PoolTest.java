@@ -224,10 +224,7 @@ class PoolTest {
         assertThat(respondingServer(8009)).isEqualTo(freedServer);
     }
 
-    /**
-     * Runs early to speed up the other tests: it replaces the huge deny list of the node that they share with a short
-     * one.
-     */
+    /** This test runs early because it ends by shortening the huge deny list, which speeds up the later tests. */
     @Test
     @Order(2)
     void a_deny_list_of_100000_prefixes_blocks_a_client_and_is_read_again_on_reload() throws IOException {

@@ -83,7 +83,7 @@ abstract class RejectedProgramCases {
     }
 
     /**
-     * Corrupts a BPF program in a copy of weir.jar. Programs that earlier calls have corrupted stay corrupted.
+     * Corrupts a BPF program in a copy of weir.jar. Repeated calls modify the same copy.
      *
      * <p>The copy keeps the original's size and modification time, so that the JVM still accepts Weir's class data
      * sharing archive.

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 
 /**
  * Tests that a node determines its targets' state at startup, and keeps that state across a restart. Also tests the
- * data path while no Weir process is running. Each test continues where the previous one has ended.
+ * data path while no Weir process is running. The tests run in order, and each builds on the previous one.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the start of a node's metrics server. {@link ScrapeCases} tests the metrics themselves. */
+/** Tests starting a node whose metrics port is in use. {@link ScrapeCases} tests the metrics themselves. */
 @LabTest
 class ScrapeTest {
 

@@ -43,8 +43,8 @@ class ServersOnNodesTest {
     /**
      * A service that translates between IPv4 and IPv6. Each node uses its own address for source NAT.
      *
-     * <p>After a failover, the new node forwards existing connections with the old node's source address. If the server
-     * runs on the old node, that node must therefore accept packets from its own address.
+     * <p>A connection that fails over from node A to node B keeps A's source address. If its server runs on A, then A
+     * must accept packets that arrive from B with A's address as their source.
      */
     private static final Service CROSS_FAMILY =
             new Service(VIP, 85, 9085, ":mode :full-nat :cross-family true :source-addresses [\"OWN\"]");
@@ -92,7 +92,7 @@ class ServersOnNodesTest {
 
         connect(client, FULL_NAT);
         connect(second.host(), FULL_NAT);
-        connect(first.host(), first.addresses(), FULL_NAT); // by default, this host would connect from the VIP
+        connect(first.host(), first.addresses(), FULL_NAT); // bind explicitly, or the source would be the VIP
         connect(neighbour, HAIRPIN);
         connect(client, NAT);
         connect(client, DSR);

@@ -47,10 +47,7 @@ class SetupLabTest {
         lab.close();
     }
 
-    /**
-     * The peer has the source address on its second interface. Setup must find the conflict without being told about
-     * that interface.
-     */
+    /** The conflicting address is on eth1, but keepalived.conf mentions only eth0. */
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.252", "2001:db8::252"})
     void haproxy_setup_fails_if_the_nat_source_address_is_already_assigned_to_the_peer(String source) {

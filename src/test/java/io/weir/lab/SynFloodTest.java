@@ -24,7 +24,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests SYN floods that need a node with non-default settings. {@link TwoArmTest} covers the default settings. */
+/** Tests how nodes with non-default settings withstand SYN floods. {@link TwoArmTest} covers the defaults. */
 @LabTest
 @Tag("slow")
 class SynFloodTest {

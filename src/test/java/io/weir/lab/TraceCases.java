@@ -82,10 +82,7 @@ abstract class TraceCases {
                         "2001:db8::80 2001:db8::10 0x0012 out: forwarded");
     }
 
-    /**
-     * Also checks that packet tracing is rate-limited, and that tracing stops when the {@code weir trace} process is
-     * killed.
-     */
+    /** This test also covers the trace's rate limit, and checks that killing {@code weir trace} stops the tracing. */
     @Test
     @Order(22)
     void only_one_trace_runs_at_a_time() {

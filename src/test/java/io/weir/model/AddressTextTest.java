@@ -39,7 +39,7 @@ final class AddressTextTest {
     }
 
     @Test
-    void ipv4_addresses_and_all_ports_are_formatted_in_decimal() {
+    void ipv4_addresses_and_ports_are_formatted_in_decimal() {
         for (int port = 0; port <= 65_535; port++) {
             String text = port / 256 + ".0.255." + port % 256;
             IpAddress address = IpAddress.parse(text);

@@ -42,10 +42,7 @@ public final class DataPathTables implements AutoCloseable {
             char weir_license[] SEC("license") = "GPL";
             """);
 
-    /**
-     * Always read at least this many buckets, even if fewer are configured, because flows can overflow from a full
-     * bucket into buckets beyond the configured ones.
-     */
+    /** The minimum number of buckets to read. Even a table configured with one bucket can overflow to fill 16. */
     private static final int MIN_BUCKETS = 16;
 
     private static final int SLOT_BITS = 5;
@@ -91,7 +88,7 @@ public final class DataPathTables implements AutoCloseable {
         return jiffies() & 0xffffffffL;
     }
 
-    /** The kernel's jiffies with all 64 bits. */
+    /** The full 64-bit value of the kernel's tick counter (jiffies). */
     long jiffies() {
         return MemorySegment.ofArray(TestRun.packet(new byte[64]).run(clock).packet())
                 .get(JAVA_LONG_UNALIGNED, 0);
@@ -150,7 +147,7 @@ public final class DataPathTables implements AutoCloseable {
         return value;
     }
 
-    /** Lets time pass by moving all times in the tables into the past. */
+    /** Simulates elapsed time by backdating the timestamps in the tables. */
     public void age(double seconds) {
         long jiffies = (long) (seconds * Setup.HZ);
         withExpiryPaused(() -> forEachBucket((index, bucket) -> {

@@ -175,8 +175,8 @@ class ExpiryTest extends PacketNamespaceTest {
             script.path().objects().startExpiry();
             await(script, () -> script.path().activeFlows(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = script.syn(OTHER_CLIENT, VIP);
-            // Each step checks how the counters changed since the previous packet. So ending(TARGET) accounts for the
-            // flow that timed out above.
+            // ending(TARGET) expects one active flow fewer than after the previous packet. That decrease comes from the
+            // timeout above, not from this SYN.
             script.fromClient(syn).ending(TARGET).counting(Count.SYNS).sent(script.forwarded(syn));
             Packet synAck = script.synAck(TARGET, OTHER_CLIENT);
             script.fromTarget(synAck).sent(script.returned(synAck, VIP, OTHER_CLIENT));
@@ -237,8 +237,8 @@ class ExpiryTest extends PacketNamespaceTest {
                 pauseExpiry(script, 0);
                 awaitFullScan(script);
             }
-            // An RST right after the handshake counts as a target failure. This RST must not count, but it would if the
-            // flow's age had wrapped around.
+            // If the flow's age had wrapped around, the connection would look new, and this RST would wrongly be
+            // counted as a target failure.
             script.sendReply(script.tcp(TARGET, CLIENT, RST));
         });
     }

@@ -179,8 +179,8 @@ final class FullNatRows {
                             SnatConnection.defaults(script).withClient(TARGET).fromPort(40_000);
                     selfConnection.sendSyn();
                     Packet synAck = selfConnection.reply(script.synAck(TARGET, TARGET));
-                    // The client is also a target, so the assertion sent() below would expect this reply to be counted
-                    // as a request. Correct the expected counters.
+                    // sent() assumes that every packet addressed to a target is a request. Here the target connects to
+                    // itself and receives a reply, so correct the expected counters.
                     int bytes = synAck.ipBytes().length;
                     script.fromTarget(synAck)
                             .counting(TARGET, Count.PACKETS_FORWARD, -1)

@@ -87,8 +87,8 @@ abstract class HelloFloodCases extends HelloFixture {
             SniConnection connecting = partial.next();
             SniConnection retransmitting = connecting.next();
             int end = partial.stream.length;
-            // Evict and check one connection at a time. The data path resets evicted connections, but may remember only
-            // the latest one.
+            // Check each connection right after evicting it. Further evictions could make the data path forget the
+            // connection, and then it would not send the expected RST.
             openAndEvict(partial, 50, () -> {});
             script.fromClient(partial.dataSegment(50, end)).replied(Reason.CONNECTION_UNKNOWN, partial.reset());
 

@@ -65,8 +65,8 @@ final class HelloModel {
     }
 
     /**
-     * Whether Weir may connect to a target now. If the stream will match no SNI route anyway, the model lets Weir
-     * connect at any time after the first byte.
+     * Whether Weir may connect to a target now. For a connection that belongs to the default target, Weir need not wait
+     * for the whole ClientHello.
      */
     boolean mayConnect() {
         return mustConnect() || (contiguousBytes() > 0 && SniFixture.targetOf(stream) == OTHER_TARGET);

@@ -43,7 +43,7 @@ class IdleResetTest extends PacketNamespaceTest {
 
     private static final int TIMEOUT_SECONDS = 50;
 
-    /** The data path resets an idle connection 1 s after its timeout. This time is slightly later. */
+    /** Long enough for an idle connection to be reset, which happens 1 s after its timeout. */
     private static final double RESET_AFTER_SECONDS = TIMEOUT_SECONDS + 1.1;
 
     private static final int TIMED_OUT_FLAGS = FlowAbi.FLOW_DELETED | FlowAbi.FLOW_TIMED_OUT;
@@ -147,7 +147,7 @@ class IdleResetTest extends PacketNamespaceTest {
     }
 
     @Test
-    void resetting_an_idle_connection_lets_a_target_at_its_connection_limit_accept_a_new_one() {
+    void an_idle_connection_stops_counting_against_the_connection_limit_once_it_is_reset() {
         run(Family.V4, script -> {
             script.setPooling(resetOnIdle(TIMEOUT_SECONDS).withLimits(Map.of(TARGET, 1)));
             script.configure(setup -> Pooling.withRotation(setup, TARGET));
@@ -203,7 +203,7 @@ class IdleResetTest extends PacketNamespaceTest {
     }
 
     @Test
-    void a_connection_that_is_idle_on_this_node_ends_when_a_peer_resets_it() {
+    void an_idle_connection_ends_on_this_node_when_another_node_resets_it() {
         run(Family.V4, script -> {
             takeOver(script);
             script.advanceTime(TIMEOUT_SECONDS);

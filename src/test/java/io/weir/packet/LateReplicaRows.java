@@ -128,9 +128,9 @@ final class LateReplicaRows {
     }
 
     /**
-     * Enables replication, and fills the map "failure_marks" with entries of the given age.
+     * Enables replication, and sets the age of every entry in the map "failure_marks".
      *
-     * @param ageSeconds 0 to simulate a full map, or 2 to simulate an empty one, because entries expire after 1 s
+     * @param ageSeconds 0 makes all entries occupied; 2 makes them all expired, and so free for reuse
      */
     private static void enableReplication(PacketScript script, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(script.path().objects().map(MapShape.SETTINGS))) {

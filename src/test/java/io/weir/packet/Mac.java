@@ -3,7 +3,7 @@ package io.weir.packet;
 import io.weir.dataplane.abi.Abi;
 import java.util.HexFormat;
 
-/** An Ethernet address as a number of 48 bits. */
+/** A MAC address, stored in the low 48 bits of a long. */
 public record Mac(long bits) {
 
     public static final Mac NONE = new Mac(0);

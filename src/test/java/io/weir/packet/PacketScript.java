@@ -103,7 +103,7 @@ public final class PacketScript {
         configure(SniFixture::addRoutes);
     }
 
-    /** Advances the time and runs the timer of SNI routing. The timer must generate exactly the given packets. */
+    /** Advances the clock and runs the SNI timer. Asserts that the timer sends exactly the expected packets. */
     void runTimerAfter(double seconds, Packet... expected) {
         advanceTime(seconds);
         path.hellos().tick();

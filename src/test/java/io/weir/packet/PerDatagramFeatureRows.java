@@ -183,8 +183,8 @@ final class PerDatagramFeatureRows {
                             false,
                             true)));
                     script.setModes(Mode.FULL_NAT.modes.withPorts(1000));
-                    // Pick a target outside the VIP's subnet, so that NAT chooses the host's own address as the source.
-                    // In this test, that address is also the VIP.
+                    // This test needs NAT to use the host's own address as the source. NAT does so for LOW_MTU_TARGET,
+                    // because that target is outside the VIP's subnet.
                     socket.setPool(ROUND_ROBIN, LOW_MTU_TARGET);
                     Packet datagram = socket.datagram().withDestination(host, VIP.port());
                     byte[] first = script.path()

@@ -121,7 +121,6 @@ public sealed interface Transport {
         }
     }
 
-    /** A UDP datagram. If {@code hasChecksum} is false, it has no checksum. */
     record Udp(int sourcePort, int destinationPort, boolean hasChecksum, byte[] data) implements Transport {
 
         public Udp withData(byte[] newData) {

@@ -175,12 +175,9 @@ final class UnavailableTargetRows {
                             script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
                             Packet data = script.tcp(TARGET, CLIENT, ACK);
                             script.fromTarget(data).passed(Reason.NOT_SERVICE);
-                            // TARGET sent data instead of a SYN-ACK, so it must already have a connection to this
-                            // client port, one that was opened without the VIP. Weir therefore tries to send
-                            // retransmitted SYNs to another target.
-                            //
-                            // At first there is no other target, so the SYN goes to TARGET again. Once OTHER_TARGET is
-                            // added, the SYN goes there.
+                            // TARGET sent data instead of a SYN-ACK, so this client port is already connected directly
+                            // to TARGET. Weir should send the retransmitted SYN to another target, as soon as the test
+                            // adds one.
                             script.fromClient(syn).sent(script.forwarded(syn));
                             script.setTargets(TARGET, OTHER_TARGET);
                             script.fromClient(syn)

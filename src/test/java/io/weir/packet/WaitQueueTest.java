@@ -120,7 +120,7 @@ class WaitQueueTest extends PacketNamespaceTest {
         });
     }
 
-    /** Also checks that a segment is dropped if it stays in the queue too long. */
+    /** Queues two segments. One times out and is dropped, and the other is released by the target's ACK. */
     @ParameterizedTest
     @EnumSource(Family.class)
     void client_data_is_queued_until_the_target_acknowledges_the_proxy_header(Family family) {

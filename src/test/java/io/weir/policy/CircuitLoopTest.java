@@ -89,8 +89,8 @@ class CircuitLoopTest {
 
         assertThat(simulation.closings).isZero();
         long trials = 600 / 30;
-        // Each time the breaker is half-open, it allows 3 trial connections, and then takes up to a second to react. In
-        // that second, the target gets at most a quarter of its usual 20 connections.
+        // Allow 8 connections per half-open period: 3 trial connections, plus 5 (a quarter of the usual 20) in the
+        // second that the breaker needs to reopen.
         assertThat(simulation.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 

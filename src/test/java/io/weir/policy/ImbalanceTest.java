@@ -36,15 +36,15 @@ class ImbalanceTest {
 
     @Test
     void a_rebalance_gives_weight_only_to_targets_that_have_too_few_connections() {
-        // The last two targets are 50 and 100 connections below the average, so their weights become 50 and 100. In
-        // least-connections mode, steeringWeights(true), they keep their configured weight of 7 instead.
+        // The four targets have 250, 100, 50 and 0 connections, and each should have 100. The argument of
+        // steeringWeights() says whether the proxy uses least-connections.
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
         assertThat(imbalance.steeringWeights(false)).containsExactly(0, 0, 50, 100);
         assertThat(imbalance.steeringWeights(true)).containsExactly(0, 0, 7, 7);
     }
 
     @Test
-    void a_rebalance_divides_its_allowed_resets_in_proportion_to_the_excess_connections_of_each_target() {
+    void a_limit_on_total_resets_is_divided_proportionally_among_the_targets() {
         assertThat(Imbalance.capTotal(new int[] {30, 0, 10}, 8)).containsExactly(6, 0, 2);
         assertThat(Imbalance.capTotal(new int[] {30, 0, 10}, 0)).containsExactly(0, 0, 0);
         assertThat(Imbalance.capTotal(new int[] {3, 0, 1}, 8)).containsExactly(3, 0, 1);

@@ -91,8 +91,8 @@ class MaglevTest {
     }
 
     /**
-     * After a weight change, some Maglev slots must move to other targets to match the new weights. Maglev also moves
-     * some slots unnecessarily. These unnecessary moves may affect at most 10 % of the table.
+     * After a weight change, Maglev reassigns more slots than the new weights require. These extra slots must not
+     * exceed 10% of the table.
      */
     @ParameterizedTest
     @ValueSource(strings = {"50 30 20 > 50 25 25", "50 50 > 60 40", "25 25 25 25 > 25 25 49 1", "1 99 > 50 50"})

@@ -18,7 +18,6 @@ class WeightSharesTest {
 
     @Test
     void the_effective_weights_add_up_to_the_total_configured_weight() {
-        // The exception is a group without usable targets, whose effective weights add up to 0.
         forRandomGroups((candidates, effective) -> {
             int totalWeight = candidates.stream().mapToInt(Candidate::weight).sum();
             boolean anyUsable = !candidates.stream().allMatch(Candidate::isHardExcluded);

@@ -73,7 +73,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void a_closed_port_fails_as_connection_refused() {
+    void a_tcp_check_reports_connection_refused_if_the_port_is_closed() {
         assertFailed(checks.tcp(closedPort(), LONG_TIMEOUT), CheckError.CONNECTION_REFUSED, "connection refused");
     }
 

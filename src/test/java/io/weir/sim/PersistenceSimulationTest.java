@@ -100,7 +100,7 @@ class PersistenceSimulationTest {
         });
     }
 
-    /** Picks a random node, and randomly sets, clears or keeps the client's session persistence entry there. */
+    /** Half of the time, sets or clears the client's session persistence entry on a random node. */
     private static void updateRandomly(World world, Key key, Map<Key, Optional<Endpoint>> latest) {
         List<NodeId> running = List.copyOf(world.running());
         if (running.isEmpty() || world.random().nextBoolean()) {

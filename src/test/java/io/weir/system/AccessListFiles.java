@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  */
 record AccessListFiles(Path directory, Address blockedClient) {
 
-    /** Returns which access list of a service is stored in a file: {@link Feature#ALLOW} or {@link Feature#DENY}. */
+    /** Returns the kind of access list in the service's file: {@link Feature#ALLOW} or {@link Feature#DENY}. */
     static Feature listOf(Service service) {
         return service.has(ALLOW) ? ALLOW : DENY;
     }

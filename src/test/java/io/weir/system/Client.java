@@ -19,7 +19,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.Random;
 
-/** The client's end of a TCP connection, see {@link Server} for the protocol. */
+/** The client's end of a TCP connection. See {@link Server} for the protocol. */
 final class Client implements Runnable {
 
     /** The pause between two exchanges of a long-lived connection. */

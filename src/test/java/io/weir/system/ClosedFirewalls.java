@@ -50,8 +50,7 @@ record ClosedFirewalls(Site site, Traffic traffic) {
 
     /**
      * Whether the alert {@code connections_fail} is expected when the servers' firewalls reject this service's clients.
-     * The alert needs Weir to count the servers' RSTs. It also needs the servers to stay in service, so their firewalls
-     * must be able to tell health checks from clients.
+     * The alert fires only for servers that are still in service, so health checks must get through the firewalls.
      */
     private static boolean isReportable(Service service) {
         // The alert depends on the servers' RSTs. Weir does not see them with direct server return, and ignores them if

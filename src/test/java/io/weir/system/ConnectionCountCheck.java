@@ -53,8 +53,8 @@ final class ConnectionCountCheck {
                 .mapToLong(connection -> maxCount(site, connection))
                 .sum();
         long total = counts.stream().mapToLong(Long::longValue).sum();
-        // If only one node is active, its count alone must reach the expected minimum, because connection limits use
-        // only that node's count.
+        // In an active/standby cluster, the active node must count the open connections itself, because it enforces
+        // connection limits from its own count.
         long activeNodeCount = site.steering.usesAllNodes() || counts.size() < site.nodes.size()
                 ? total
                 : counts.get(site.steering.activeNode().index);

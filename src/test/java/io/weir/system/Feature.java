@@ -166,7 +166,7 @@ enum Feature {
             return this == EVENT || this == NEWER_EVENT || this == CONFIG_FAULT;
         }
 
-        /** Whether the features of this kind are alternatives, of which exactly one must be chosen. */
+        /** Whether exactly one feature of this kind must be chosen. */
         boolean isExclusive() {
             return this == NETWORK || this == MODE || this == FAMILY;
         }
@@ -221,8 +221,7 @@ enum Feature {
             // DSR does not support these features. For example, replies bypass Weir, so it would never see a server's
             // RST.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
-            // Two masters both have the VIP. So a server or client on one node cannot reach the other node through the
-            // VIP.
+            // When both nodes have the VIP, packets that a node sends to the VIP never reach the other node.
             case TWO_MASTERS -> List.of(SERVERS_ON_NODES, CLIENTS_ON_NODES);
             // These two features together can hang a connection, even without Weir. A server with a full backlog may
             // drop the final ACK of a SYN cookie handshake. The client would then wait forever for the server to send

@@ -30,7 +30,7 @@ final class History {
     enum Rule {
         /** New connections may fail. */
         MAY_BE_REFUSED,
-        /** Open connections may end, but both ends must be notified. */
+        /** Open connections may be closed, but both the client and the server must be notified. */
         MAY_END,
         /** Open connections may be lost without notice. */
         MAY_BE_LOST,

@@ -208,7 +208,7 @@ record HistoryChecker(History history) {
                 plan.service().has(PERSISTENCE_PREFIX) ? client.net() : client);
     }
 
-    /** Whether the targets changed between two connections, which allows them to reach different servers. */
+    /** Whether two connections may reach different servers because the server pool changed in the meantime. */
     private boolean mayMove(Connection previous, Connection next) {
         // With SNI routing, a connection reaches a server only after its ClientHello. So "previous" may be served later
         // than "next".

@@ -146,9 +146,8 @@ record NodeEvents(Site site, History history) {
             Node secondMaster = vrrp.backup();
             vrrp.claimAddresses(secondMaster);
             history.log(secondMaster + " takes the VIPs too");
-            // Two nodes are now VRRP master. All hosts send to the second one, because it announced the VIPs last. To
-            // provoke asymmetric routing, expire the ARP entries on one side only: the clients or the servers. That
-            // side repeats ARP, and may get its answer from the first master.
+            // Try to cause asymmetric routing. All hosts now send to secondMaster, which announced the VIPs last. Make
+            // either the clients or the servers repeat ARP, so that they may switch back to the original master.
             site.network
                     .neighbours(site.scenario.seed() % 2 == 0)
                     .forEach(host -> vrrp.expireNeighbourEntries(host, secondMaster));

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 /**
  * The result of one scenario run.
  *
- * @param details all connections and the nodes' logs and reports, if the run failed
+ * @param details debugging output for a failed run: node logs, status reports and a list of all connections
  */
 record Outcome(
         Scenario scenario,

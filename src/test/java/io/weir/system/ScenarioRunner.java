@@ -155,8 +155,8 @@ final class ScenarioRunner {
      */
     private void sendBurst(List<Service> services) {
         history.log("a burst of clients for busy servers");
-        // If a busy server drops a SYN, Weir may retry it on another server. So do not check session persistence during
-        // the burst.
+        // Allow sticky clients to change servers during the burst: if a busy server drops a SYN, Weir may retry it on
+        // another server.
         History.Period retryPeriod = history.begin(
                 Rule.POOL_CHANGES, connection -> connection.plan.service().has(Feature.RETRIES));
         List<Traffic.PreparedConnection> clients = services.stream()

@@ -73,8 +73,7 @@ record ServerEvents(Site site, History history, int server) {
 
     private static boolean isRetried(Connection connection) {
         Service service = connection.plan.service();
-        // Weir can retry only if the service has at least two servers that are not backups. Backups have the highest
-        // numbers, so if server 1 is not a backup, neither is server 0.
+        // A retry needs a second primary (non-backup) server. Server 0 is always a primary, so check server 1.
         boolean hasOtherServer = !service.isBackup(1);
         return service.has(RETRIES) && hasOtherServer && connection.plan.kind() != Connection.Kind.UDP;
     }

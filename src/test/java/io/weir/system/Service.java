@@ -156,8 +156,9 @@ record Service(int number, Set<Feature> features) {
     }
 
     /**
-     * Whether the proxy is configured with explicit NAT source addresses. Some proxies between IPv4 and IPv6 need them,
-     * because their default source would be the node's own address, which cannot fail over.
+     * Whether the proxy is configured with explicit NAT source addresses. In some setups that translate between IPv4
+     * and IPv6, the default source is the node's own address. These setups need an explicit address to survive a
+     * failover.
      */
     boolean listsSourceAddresses() {
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());

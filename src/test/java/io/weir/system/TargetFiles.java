@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Some test services read their backends from files. This class creates those files. */
+/** Manages the target files of the test services. A target file lists a route's backends. */
 record TargetFiles(Site site) {
 
     /** The test deletes the target files during these events. See {@link #runWithFilesMissing}. */
@@ -78,11 +78,11 @@ record TargetFiles(Site site) {
     }
 
     /**
-     * Runs {@code event} while the target files are deleted. The nodes must keep their latest targets, even across a
-     * restart.
+     * Deletes the target files, and then runs {@code event}. The nodes must remember the targets that they last read,
+     * even across a restart.
      *
-     * <p>To make the latest targets differ from the initial ones, this method first removes one server from the files.
-     * Services with a backup server keep all their servers, so that the backup stays inactive.
+     * <p>Before the deletion, one server is removed from the files, to expose any node that reverts to its initial
+     * targets. Services with a backup server keep all their servers, so that the backup stays inactive.
      */
     void runWithFilesMissing(Runnable event) {
         if (services().isEmpty()) {

@@ -18,7 +18,7 @@ final class Violation extends RuntimeException {
         CONNECTIONS_SURVIVE,
         /** When a connection ends, both the client and the server notice. */
         BOTH_ENDS_SEE_CLOSE,
-        /** New connections succeed, apart from a bounded time around a failure. */
+        /** New connections succeed. An event such as a node failure may disrupt them, but only for a limited time. */
         NEW_CONNECTIONS_SUCCEED,
         /** The number of connections that Weir reports equals the number of open sockets on the servers. */
         COUNTS_MATCH,

@@ -115,8 +115,7 @@ public final class Browser implements AutoCloseable {
      * to the time when it was due.
      */
     public void speedUpTimers(int factor) {
-        // Between timers, let the page's clock run at normal speed. A clock that always ran fast could make the page's
-        // requests time out.
+        // Do not simply make the page's clock run faster, because the page's requests could then time out.
         devTools("Page.addScriptToEvaluateOnNewDocument", Map.of("source", """
                         const now = performance.now.bind(performance);
                         const wait = window.setTimeout;

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 
-/** Runs weir's commands in the test's own process, which saves the start of a JVM. */
+/** Runs weir commands in the test's own process, to avoid the cost of starting another JVM. */
 public final class InProcessCommands {
 
     private InProcessCommands() {}

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The network namespaces of one test. All are removed at its end. */
+/** Creates network namespaces for one test. {@link #close} removes them all. */
 public final class Namespaces implements AutoCloseable {
 
     private final String prefix;

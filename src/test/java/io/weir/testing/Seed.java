@@ -7,9 +7,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.LongStream;
 
 /**
- * Provides the seeds of random tests. Each run uses a new seed and reports it when a test fails;
- * {@code ./weir test --seed N} repeats the run. With {@code CI=true} the seed is fixed, so that a result depends only
- * on the change that is tested.
+ * Provides the seeds for randomized tests. Each run uses a new seed, which is reported if a test fails. To repeat a
+ * run, use {@code ./weir test --seed N}. With {@code CI=true}, the seed is fixed to make the results reproducible.
  */
 public final class Seed {
 
@@ -19,8 +18,8 @@ public final class Seed {
     private static final boolean IS_CI = "true".equals(System.getenv("CI"));
 
     /**
-     * Quick runs execute 1/10 of the random test cases, and CI executes 1/8. CI needs few cases, because it uses a
-     * fixed seed and so only repeats the same ones.
+     * Quick runs execute 1/10 of the random test cases, and CI executes 1/8. More cases would add little in CI, where a
+     * fixed seed generates the same cases on every run.
      */
     private static final int CASE_DIVISOR = Boolean.getBoolean("weir.quick") ? 10 : IS_CI ? 8 : 1;
 

@@ -1,2 +1,2 @@
-/** Shared parts of tests: conditions that skip tests, a compiler for BPF programs, network namespaces, and fakes. */
+/** Shared test utilities: skip conditions, a compiler for BPF programs, network namespaces, and fakes. */
 package io.weir.testing;

@@ -43,8 +43,8 @@ public record ConnectionRoutes(ManagedNode node) {
     private static final int DEFAULT_LIMIT = 100;
 
     /**
-     * A cursor that precedes all connections. The first page uses it, because only a query with a cursor caches its
-     * results for the following pages.
+     * The cursor for the first page. A query without a cursor would return the same page, but would not cache its scan
+     * of the flow table for later pages.
      */
     private static final Cursor START = Cursor.parse("0.0.0.0:0,0.0.0.0:0,tcp");
 

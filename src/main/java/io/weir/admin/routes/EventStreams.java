@@ -195,7 +195,7 @@ public final class EventStreams implements AutoCloseable {
         }
     }
 
-    /** Returns a stream's loop condition. It turns false at the next {@link #disconnectAll} or {@link #close}. */
+    /** Returns a condition that stays true until the next call of {@link #disconnectAll} or {@link #close}. */
     BooleanSupplier whileAuthorized() {
         int before = disconnections.get();
         return () -> !closed && disconnections.get() == before;

@@ -27,8 +27,8 @@ public record RevisionRoutes(ManagedNode node) {
     /**
      * One configuration revision.
      *
-     * @param state "running", "refused", "earlier", "lost" or "aside". A "lost" revision was discarded in favour of a
-     *     conflicting change, and needs an operator's attention. "aside" means any other discarded revision.
+     * @param state "running", "refused", "earlier", "lost" (discarded in a conflict, and needs an operator's attention)
+     *     or "aside" (any other discarded revision)
      */
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}

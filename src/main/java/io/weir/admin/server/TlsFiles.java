@@ -89,7 +89,7 @@ final class TlsFiles {
         }
     }
 
-    /** Throws if the key does not match the certificate. Java would load it, but every handshake would fail. */
+    /** Throws if the key does not match the certificate. Java would load such a key, then fail every handshake. */
     private static void requirePair(AdminApi.Tls files, List<X509Certificate> chain, PrivateKey key) {
         if (isPair(chain.getFirst().getPublicKey(), key)) {
             return;

@@ -36,7 +36,7 @@ public final class TargetViews {
     /**
      * The health and weight of one target. See also {@link TargetHealth}.
      *
-     * @param destination the target as configured, or where it was discovered
+     * @param destination the configured host and port; for a discovered target, the SRV name or file that lists it
      * @param source the source route that the target belongs to
      * @param sinceMs the time since {@code status} changed
      * @param reason explains the effective weight to humans

@@ -8,7 +8,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of {@code weir setup} for clouds and other virtual machines. */
+/** The {@code weir setup} options for running in a cloud or on a virtual machine. */
 final class CloudOptions {
 
     private static final String SHIPPED_HOOKS = "/usr/lib/weir/clouds/";

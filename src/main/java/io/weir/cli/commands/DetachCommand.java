@@ -55,7 +55,8 @@ final class DetachCommand extends CliCommand {
     }
 
     /**
-     * Reads the pin path from a configuration file. Throws if in doubt, because a wrong path could detach another node.
+     * Reads the pin path from a configuration file. Throws if errors in the file leave the path unknown, because
+     * falling back to the default path could detach the wrong node.
      */
     private Path readPinPath(Path file) {
         List<String> errors = new ArrayList<>();

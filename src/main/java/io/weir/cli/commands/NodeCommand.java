@@ -20,7 +20,7 @@ abstract class NodeCommand extends PrintingCommand {
 
     private @Nullable NodeClient node;
 
-    /** Finds the node on first use, so that a command can report errors in its own options first. */
+    /** Locates the node lazily, so that invalid command options are reported even if the node cannot be found. */
     final NodeClient node() {
         if (node == null) {
             node = new NodeClient(NodeAddress.of(options, services(), this::note));

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** A command that replaces the whole configuration, after validation on all nodes and confirmation by the user. */
+/** A command that replaces the whole configuration once all nodes have validated it and the user has confirmed. */
 abstract class ReplaceConfigCommand extends NodeCommand {
 
     /**
@@ -52,8 +52,8 @@ abstract class ReplaceConfigCommand extends NodeCommand {
     private @Nullable Integer confirm;
 
     /**
-     * Returns a revision as EDN text for a backup. The CLI escapes control characters in its output, but EDN allows
-     * escapes only in strings. So unquoted control characters are replaced with spaces.
+     * Returns a revision as EDN text for a backup. Replaces control characters between tokens with spaces. Otherwise
+     * the CLI would print them as escape sequences, which would make the backup invalid EDN.
      */
     static String backupText(RevisionTextView revision) {
         return UNQUOTED_CONTROL

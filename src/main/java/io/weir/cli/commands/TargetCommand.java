@@ -49,7 +49,7 @@ final class TargetCommand extends NodeCommand {
                 !action.matches(weight == null ? "add|remove" : "add|weight"),
                 "write 'add PROXY TARGET [WEIGHT]', 'remove PROXY TARGET' or 'weight PROXY TARGET WEIGHT'");
         if (ifNeeded && action.equals("remove")) {
-            validateTargetName(target.replaceFirst(":any$", "")); // or a malformed name would pass as already removed
+            validateTargetName(target.replaceFirst(":any$", "")); // do not report success for a malformed name
         }
 
         String path =

@@ -1,5 +1,5 @@
 /**
- * {@code weir demo}: runs a client, a load balancer and three servers in separate network namespaces, and checks real
- * connections. Owns all resources named {@code weir-demo*}. Runs {@code ip}, {@code nsenter} and {@code weir}.
+ * Implements {@code weir demo}, which tests real connections between a client, a load balancer and three servers in
+ * separate network namespaces. The demo owns all resources named {@code weir-demo*}.
  */
 package io.weir.cli.demo;

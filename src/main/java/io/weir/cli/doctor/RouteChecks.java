@@ -119,9 +119,8 @@ record RouteChecks(
                 + " through another router, or not at all: make "
                 + (vrrp.isUsed() ? "the floating gateway address" : "this host")
                 + " its default gateway; 'ip route get " + clients.getFirst() + "' on the backend shows the route";
-        // Report a warning instead of an error if the backend's return route may be intended. For example, ECMP may
-        // send the replies through a peer. Or the route may affect only remote clients, which the service might not
-        // have.
+        // Report only a warning if the setup may still work. For example, the service may have no clients in the
+        // affected network, or ECMP may send the replies through a peer.
         boolean mayBeIntended = anyReturned || REMOTE_CLIENTS.containsAll(clients) || (hasPeers && !vrrp.isUsed());
         return mayBeIntended ? warning(text) : problem(text);
     }

@@ -54,7 +54,7 @@ final class Sandbox {
     Optional<String> checkWrite(Path path) {
         Path file = resolve(path);
         if (isProvided(file) || isInOwnDirectory(OwnFiles.realPath(file))) {
-            return Optional.empty(); // systemd creates these directories and makes the service's user their owner
+            return Optional.empty(); // systemd sets up these paths for the service
         }
         return hiddenBy(file)
                 .or(() -> Optional.of("ProtectSystem").filter(_ -> isReadOnly(OwnFiles.realPath(file))))

@@ -27,8 +27,8 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
 
     /** Whether the packet is the backend's reply to this probe. */
     private boolean isAnsweredBy(ByteBuffer packet) {
-        // The probe tests the backend's route to the client, so only a reply to the client's address counts. The reply
-        // goes to another address if NAT has changed the probe's source.
+        // Accept only a reply to the client's address. If NAT has changed the probe's source, the reply goes to another
+        // address and proves nothing about the backend's route to the client.
         ByteBuffer expected = ByteBuffer.allocate(2 * client.bytes().length + 4)
                 .put(backend.address().bytes())
                 .put(client.bytes())

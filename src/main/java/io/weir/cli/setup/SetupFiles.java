@@ -110,8 +110,8 @@ public final class SetupFiles {
     /**
      * Records that Weir replaces another load balancer.
      *
-     * @param fixedAddresses this host's static addresses. They are unsafe as VIPs, because this host would keep them
-     *     even after the peer takes them over
+     * @param fixedAddresses this host's static addresses. Setup warns if a proxy uses one, because both hosts would
+     *     have that address after a failover
      */
     SetupFiles replacing(Dialect replaced, List<IpAddress> fixedAddresses) {
         this.replacedProgram = Optional.of(replaced.program());

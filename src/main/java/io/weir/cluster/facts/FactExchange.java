@@ -278,8 +278,8 @@ public final class FactExchange {
             applyLocally(store.configuredFacts(_ -> true));
         }
         if (clock.nowMs() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // This node has just enabled the sharing of health results. Peers that enabled it later have ignored this
-            // node's first failure reports, so send those again.
+            // A peer ignores failure reports until it enables health sharing. Resend our reports once, in case a peer
+            // enabled sharing later than we did.
             repeatFailuresAt = Long.MAX_VALUE;
             onDecisions(conflicts.overruledFailures(), clock);
         }

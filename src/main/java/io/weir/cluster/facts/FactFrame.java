@@ -33,11 +33,11 @@ sealed interface FactFrame {
     record AgedFact(FactKey key, SharedFact fact, long ageMs) {}
 
     /**
-     * Summarizes the sender's state, so that a peer can reply with what differs.
+     * Summarizes the sender's state, so that a peer can reply with the differences.
      *
      * @param kinds what the sender shares, such as health or drains
      * @param checksHash identifies the sender's health check settings; 0 if checks are not shared
-     * @param unconfirmed the target states that are about to expire on the sender; the peer resends those still in use
+     * @param unconfirmed entries that will soon expire unless a peer confirms that their targets still exist
      */
     record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checksHash, List<FactKey> unconfirmed)
             implements FactFrame {
@@ -58,9 +58,8 @@ sealed interface FactFrame {
     record BucketRequest(long buckets) implements FactFrame {}
 
     /**
-     * Ends the response to a {@link Digest} request. {@code checksHash} is copied from the request, and confirms which
-     * of the requester's health check settings the responder knows. If the settings have changed since, the requester
-     * synchronizes again.
+     * Ends the response to a {@link Digest} request, and echoes the request's {@code checksHash}. The requester uses
+     * the hash to detect that its health check settings have changed in the meantime, and then synchronizes again.
      */
     record Done(long checksHash) implements FactFrame {}
 

@@ -215,8 +215,8 @@ record FactWriter(ByteBuffer out) {
     }
 
     /**
-     * Truncates a text to one line that fits in a frame. The sender must use the truncated text locally too, so that
-     * all nodes have the same text.
+     * Truncates a message to one line that fits in a frame. Apply this to the sender's own copy too, so that all nodes
+     * store the same message.
      */
     static String truncate(String text) {
         String line = CONTROL_OR_LONE_SURROGATE.matcher(text).replaceAll(" ");

@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
  * Decides which health reports to trust. A peer's check result is trusted only while that peer is alive and still
  * checks the target. An operator's reports are always trusted.
  *
- * <p>Older Weir versions lack these rules, and always trust the latest check result. They also report circuit breakers
- * that were opened by failed checks.
+ * <p>In a cluster of mixed versions, expect older nodes to behave differently: they always trust the latest check
+ * result, and they notify their peers when failed checks open a circuit breaker.
  */
 final class HealthTrust {
 

@@ -55,7 +55,7 @@ final class LocalDecisions {
     /**
      * Decides what to tell the peers about a local event, such as a drain. Returns empty if there is nothing new.
      *
-     * @param reportsHealthy whether to send a passed health check if no node has reported on the target yet
+     * @param reportsHealthy true to also announce healthy targets that no node has reported yet
      */
     Optional<SharedFact> toFact(
             Decision decision,
@@ -87,8 +87,8 @@ final class LocalDecisions {
     /**
      * Stores a health check result, and returns whether to send it to the peers.
      *
-     * <p>While a peer still sees the target fail, a success here does not prove a recovery. So that success is sent
-     * only if this node's previous check failed.
+     * <p>To overrule a live peer's failure report, this node must see the target fail and then recover. Passing checks
+     * alone are not enough, because the target may be failing only for that peer.
      *
      * @param failure the cluster's current failure report for the target, or null
      */

@@ -21,7 +21,7 @@ public interface LinkHandler {
         return node.name();
     }
 
-    /** Which node an outgoing connection reached. The connection is kept only for {@code WANTED}. */
+    /** The outcome of dialing a peer. The connection is kept only for {@code WANTED}. */
     enum DialResult {
         WANTED,
         /**

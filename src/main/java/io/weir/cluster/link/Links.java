@@ -51,7 +51,7 @@ public final class Links implements AutoCloseable {
      * Opens the listening port. Connections are accepted only after {@link #start} is called.
      *
      * @param bind the address to listen on and to connect from; may be the wildcard address of its family
-     * @param self supplies this node's identity anew for each new connection, because the identity includes the uptime
+     * @param self called for each connection to get this node's identity, which includes its current uptime
      */
     public Links(IpAddress bind, int port, LinkSecurity security, Supplier<Identity> self, LinkHandler handler)
             throws IOException {
@@ -135,7 +135,7 @@ public final class Links implements AutoCloseable {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Closes the connections with a dead node, except the persistent links that {@link #openPersistent} has opened. */
+    /** Disconnects from a dead node. Links created by {@link #openPersistent} are kept. */
     public void forget(UUID bootId, PeerAddress address) {
         acceptor.closeIf(session -> session.peer().bootId().equals(bootId));
         closeOnDemand((key, _) -> key.destination().address().equals(address));

@@ -342,7 +342,7 @@ public final class Agreement {
                 livePeers,
                 unfetched.stream().findFirst().map(peer -> "the revisions of " + peer + " are not fetched yet"),
                 statuses.values().stream().anyMatch(Status::canTakeOver),
-                !hasRefused && peerHasNewerRevision()); // isCatchingUp; false if this node has refused a revision
+                !hasRefused && peerHasNewerRevision());
     }
 
     private List<String> peersWithout(Predicate<Status> expected) {

@@ -93,9 +93,8 @@ public record History(Map<String, Header> byId) {
         Set<String> settled = byId.values().stream()
                 .flatMap(header -> header.discards().stream())
                 .collect(Collectors.toSet());
-        // An operator may already have discarded a node's conflicting first revision. If that node is reinstalled, it
-        // recreates the revision under a new id. Recognize the copy by its text hash, so that the conflict is not
-        // reported again.
+        // Do not report a conflict again after an operator has discarded the revision. Initial revisions must also be
+        // compared by text hash, because a reinstalled node recreates its initial revision under a new id.
         Set<String> settledFirstTexts = byId.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::baseHash)
@@ -115,13 +114,13 @@ public record History(Map<String, Header> byId) {
     }
 
     /**
-     * Whether {@code first}, a revision without a parent, equals a revision in {@code chain} apart from its access
-     * lists. A reinstall or an upgrade can create such a revision, which is not a real conflict.
+     * Whether the initial revision {@code first} duplicates a revision in {@code chain}, ignoring access lists. A
+     * reinstall or an upgrade can create such a duplicate. It is not a real conflict.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // Exception: two initial revisions that both contain access lists are a real conflict, unless the chain
-                // already has later revisions.
+                // Exception: in a new cluster with only one revision, it is a real conflict if two nodes each started
+                // with their own access lists.
                 .filter(winner -> chain.size() > 1 || !first.isFirstWithLists() || !winner.isFirstWithLists())
                 .anyMatch(winner -> first.baseHash().equals(winner.baseHash()));
     }
@@ -132,8 +131,8 @@ public record History(Map<String, Header> byId) {
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // A revision with a lower number than "oldest" is probably its ancestor. But in a pruned history, it could be
-        // on a conflicting branch. So check the time too: an ancestor cannot have been created after "oldest".
+        // After old revisions are pruned, a revision on a conflicting branch can look like an ancestor. Compare the
+        // creation times too, because a real ancestor is never newer than its descendants.
         boolean isNewerChange = chain.size() >= retention(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().timeMs() > oldest.origin().timeMs();

@@ -36,7 +36,7 @@ public record Revision(Header header, String encoded) {
     private static final String TIMER_AUTHOR = "(timer)";
     private static final Pattern ID = Pattern.compile("[1-9][0-9]{0,8}-[0-9a-f]{16}");
 
-    /** Matches the comment lines in which {@code io.weir.config.StoredList} embeds access lists in a revision. */
+    /** Matches a comment line that holds access list data. {@code io.weir.config.StoredList} writes these lines. */
     private static final Pattern LIST = Pattern.compile("^;; weir-list .*\\R?", Pattern.MULTILINE);
 
     /** Who created a revision, and on which node. {@code timeMs} is that node's Unix time. */
@@ -45,9 +45,9 @@ public record Revision(Header header, String encoded) {
     /**
      * A configuration revision's metadata.
      *
-     * @param parent the previous revision's id; empty if there is none
-     * @param baseHash like {@code textHash}, but ignores access lists if there is no parent. It identifies an initial
-     *     revision that a reinstalled node has recreated
+     * @param parent the previous revision's id; empty for an initial revision
+     * @param baseHash the hash of an initial revision's text without its access lists, used to detect duplicates. In
+     *     later revisions, it equals {@code textHash}
      * @param confirmSeconds the time until an automatic rollback; 0 for never
      * @param discards the ids of revisions that an operator has discarded
      * @param size the total length in characters

@@ -15,10 +15,7 @@ import java.util.function.Predicate;
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
-    /**
-     * The maximum number of server names or client prefixes in one key set. Larger sets are not indexed for rule
-     * lookup, to save memory.
-     */
+    /** To save memory, a condition is not indexed if it lists more than this many server names or client prefixes. */
     private static final int MAX_KEYS = 256;
 
     static Condition of(Predicate<Connection> test) {

@@ -158,7 +158,7 @@ final class Draft {
         return merged.values();
     }
 
-    /** Adds a command line to {@code :commands}, and returns the name assigned to it as an EDN string. */
+    /** Adds a command line to {@code :commands} under a unique name. Returns that name, quoted for EDN. */
     String command(Directive origin, String name, List<String> words) {
         origin.differs(
                 "the program runs as the user weir, without root privileges and with a read-only file system; test it that way, and change it if it needs more");

@@ -18,8 +18,8 @@ final class HaproxyRules {
     private final RuleList<String> servers = new RuleList<>();
 
     /**
-     * The errors of "accept" rules that failed to import, by HAProxy phase. They are reported only if a "reject" rule
-     * follows, because HAProxy accepts by default anyway.
+     * The import errors of "accept" rules, by HAProxy phase. An error is reported only if a "reject" rule follows. With
+     * no later "reject", the "accept" rule is redundant, because HAProxy accepts by default.
      */
     private final Map<String, Map<Directive, String>> unconvertedAccepts = new LinkedHashMap<>();
 

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Another load balancer's configuration, converted to a file for Weir, with remarks about all differences. */
+/** The result of importing another load balancer's configuration: a Weir configuration, and notes on what differs. */
 public final class Import {
 
     /** The ways in which Weir can behave differently from the original load balancer. */
@@ -36,7 +36,7 @@ public final class Import {
         LONGER_NAMES,
         /** While a server is down, Weir treats clients differently than the original load balancer does. */
         SERVER_DOWN,
-        /** A configuration line could not be converted, so Weir's behavior may differ in any way. */
+        /** The effect is unknown, because a configuration line could not be converted. */
         ANYTHING;
 
         static Effect clientsOf(IpAddress.Family family) {

@@ -21,7 +21,7 @@ final class Patterns {
         return COMPILED.computeIfAbsent(regex, Pattern::compile).matcher(text).matches();
     }
 
-    /** Splits a text into words, and keeps their order. */
+    /** Splits {@code text} at whitespace into an ordered set of words. */
     static Set<String> keywords(String text) {
         return Collections.unmodifiableSet(
                 new LinkedHashSet<>(List.of(text.strip().split("\\s+"))));

@@ -170,7 +170,7 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // Weir's wildcard listener is dual-stack. If the original was IPv4-only, deny IPv6 clients, and vice versa.
+        // Weir's wildcard listener is dual-stack, so deny the IP version that the imported listener did not serve.
         List<Cidr> toDeny = (routing.allow().isEmpty() ? List.of(otherFamily) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))

@@ -39,8 +39,8 @@ final class TargetsText {
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
         checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
-        // If the checks differ in type or content, put only their timing settings into the common check. Each target
-        // then keeps its own :type. Without a :type, its check would inherit keys such as :send from the defaults.
+        // If the targets need different kinds of health check, share only the timing settings. Each target then gets an
+        // explicit :type, which stops it from inheriting unwanted keys such as :send.
         boolean differInContent = Stream.of("command", "send", "expect", "steps")
                 .anyMatch(key -> !common.containsKey(key) && checks.stream().anyMatch(check -> check.containsKey(key)));
         if (!common.containsKey("type") || differInContent) {

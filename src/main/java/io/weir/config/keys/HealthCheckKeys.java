@@ -49,8 +49,8 @@ public final class HealthCheckKeys {
                 keys.key("port", "port to check").inherited(Kind.PORT, "the target's port", HealthCheck::port),
                 keys.key("verify-tls", "verify the target's certificate").flag(HealthCheck::verifyTls));
         check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
-        // This key only turns the PROXY header on or off. The header has the version that the proxy sets, or else
-        // version 1.
+        // Health checks use the same PROXY protocol version as client connections do. If client connections have no
+        // PROXY header, checks use version 1.
         check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                 .maybe(
                         Kind.FLAG,

@@ -81,7 +81,7 @@ public final class TargetKeys {
     private final Kind<HealthCheck> healthCheck;
     private final Kind<Integer> ports = Kind.PORT.withReader(this::portOrSame);
 
-    /** The ports of a multi-port proxy, whose targets may omit :port. Empty for a proxy with one port. */
+    /** The ports that the proxy listens on, if it has more than one. Otherwise empty. */
     private final List<PortRange> listenerPorts;
 
     TargetKeys(HealthCheck healthDefaults, Optional<Listen> listen) {

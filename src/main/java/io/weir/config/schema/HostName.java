@@ -31,7 +31,7 @@ public final class HostName {
         return name;
     }
 
-    /** Returns a valid HTTP Host header (name or address, optional port), or throws IllegalArgumentException. */
+    /** Throws IllegalArgumentException unless the text is a valid HTTP Host header, such as "example.com:80". */
     public static String requireHeader(String text) {
         Matcher parts = HEADER.matcher(text);
         if (!parts.matches() || !isPort(parts.group("port"))) {

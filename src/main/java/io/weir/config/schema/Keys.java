@@ -83,7 +83,7 @@ public final class Keys<R> {
         return new Keys<>(section, defaults, needed, collector);
     }
 
-    /** Returns a Keys object for a nested record whose keys are in the same EDN map as the outer record's keys. */
+    /** Flattens a nested record into this EDN map. For example, the timeouts appear directly in {@code :settings}. */
     public <P> Keys<P> part(Function<R, P> part) {
         Consumer<Key<R, ?>> outer = collector;
         return new Keys<>(
@@ -172,7 +172,7 @@ public final class Keys<R> {
             }
         }
 
-        /** Wraps a getter's result in an Optional. Returns a cheap stub while parsing, which never calls the getter. */
+        /** Only the collector uses the wrapped getter. Without a collector, returns a stub to save an allocation. */
         private <T> Function<R, Optional<T>> wrap(Function<R, T> value) {
             return collector == null ? _ -> Optional.empty() : value.andThen(Optional::of);
         }

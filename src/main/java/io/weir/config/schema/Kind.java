@@ -120,7 +120,7 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, text -> text, () -> JsonSchema.type("string", schema));
     }
 
-    /** Accepts a secret string. Error messages hide the value, and show a label instead, such as "an api-key". */
+    /** Accepts a secret string. Error messages show {@code label} instead of the secret value. */
     static Kind<String> secret(String label, int minLength) {
         String hint = label + " is a string of at least " + minLength + " characters without spaces";
         String pattern = "[\\x21-\\x7e]{" + minLength + "," + AdminApi.MAX_KEY_LENGTH + "}";

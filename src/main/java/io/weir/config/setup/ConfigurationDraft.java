@@ -45,8 +45,7 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement layout) {
     }
 
     private String proxy(IpAddress vip) {
-        // A peer gets a copy of this file, and may have other interface names. So name the interface only if the user
-        // did.
+        // Omit an auto-detected interface name if this file will be copied to a peer, where the name may differ.
         boolean namesInterface =
                 request.peer().isEmpty() || request.clientInterface().isPresent();
         return """

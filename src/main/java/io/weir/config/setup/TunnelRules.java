@@ -36,9 +36,9 @@ final class TunnelRules {
         int guePort = draft.directReturn().guePort();
         for (Family outer : draft.tunnels()) {
             for (Family inner : Family.values()) {
-                // Filter only the tunnel types that Weir sets up, because other software may be using the rest. Weir's
-                // IPv6 tunnel accepts both inner IP versions. An IPv4 tunnel is set up only for an inner IP version
-                // that some VIP has.
+                // Filter only the tunnel types that Weir sets up, because other software may use the rest. For example,
+                // Weir sets up IPv6-in-IPv4 only if there is an IPv6 VIP. Its tunnel over IPv6 always carries both IP
+                // versions.
                 if (outer == Family.V6 || draft.vips().stream().anyMatch(vip -> vip.family() == inner)) {
                     int protocol = inner == Family.V4 ? IPV4_IN_IP : IPV6_IN_IP;
                     commands.add(onlyFromSenders(outer, "protocol_" + protocol, "meta l4proto " + protocol));

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The compiled BPF objects. An object is read from the class path each time that it is needed, because together the
- * objects would take 7 MB of the heap.
+ * The compiled BPF objects. They are read from the class path on every use, because caching them would take 7 MB of
+ * heap.
  *
  * @param names the objects' names, in load order
  * @param replacements contents to use instead of the files on the class path, by name

@@ -231,8 +231,8 @@ public final class Attachments {
     }
 
     /**
-     * Reattaches XDP to NICs whose settings, such as the MTU, have changed. This makes the driver check whether XDP
-     * works with the new settings, which it does only at attach time.
+     * Reattaches XDP to NICs whose settings, such as the MTU, have changed. Reattaching forces the driver to check that
+     * XDP works with the new settings.
      */
     public void reattachChangedInterfaces(Consumer<String> beforeDetach) {
         followRenames();

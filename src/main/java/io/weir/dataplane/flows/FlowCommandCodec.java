@@ -27,7 +27,7 @@ public final class FlowCommandCodec {
     /** Caps a flow's age well below 2^31 jiffies, where 32-bit time comparisons overflow. */
     private static final long MAX_AGE_JIFFIES = 1L << 30;
 
-    /** Stands for a proxy that is not configured on this node. It is the highest number that a flow can store. */
+    /** The number used for any proxy that is not configured on this node. Proxy numbers have 24 bits. */
     private static final int UNKNOWN_PROXY = 0xffffff;
 
     private final Jiffies jiffies;

@@ -25,8 +25,8 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * The session persistence table in the kernel. A write from Java can overwrite a concurrent one from BPF. BPF's value
- * is lost only temporarily, because BPF periodically refreshes the entries of all open flows.
+ * The session persistence table in the kernel. A write from Java may overwrite a concurrent update by the data path.
+ * The loss is temporary, because the data path periodically refreshes the entries of all open flows.
  *
  * @param clock the current time in jiffies
  */

@@ -31,8 +31,8 @@ public final class ReplicaTargetScan implements AutoCloseable {
     private final TargetTable targets;
 
     /**
-     * The configured targets that had no replicated flows in the last scan. The opposite set, the targets with flows,
-     * could grow without limit, because peers may use targets that are not configured here.
+     * The configured targets that had no replicated flows in the last scan. Storing the unused targets instead of the
+     * used ones keeps this set bounded, because peers may use any number of other targets.
      */
     private Optional<Set<Endpoint>> unusedTargets = Optional.empty();
 

@@ -72,7 +72,7 @@ public record HostLinks(
                 // 0 means that the VLAN's parent interface is in another network namespace.
                 .filter(lower -> lower != 0)
                 .collect(Collectors.toSet());
-        // Find the interfaces that strip VLAN tags and that carry a VLAN, directly or as part of a bond or bridge.
+        // Find the NICs that strip VLAN tags. This matters only if the NIC, or its bond or bridge, has a VLAN.
         Set<Integer> tagStripping = all.stream()
                 .filter(link -> tagged.contains(link.index()) || tagged.contains(link.master()))
                 .filter(stripsTags)

@@ -53,8 +53,8 @@ public final class NextHopNeighbours {
                     refresh(table, hop, entry);
                 }
             }
-            // Release the neighbour entries that are no longer needed. The first call includes entries left by an
-            // earlier process, unless another Weir instance on this host may need them.
+            // Release the neighbour entries that are no longer needed. At startup, also clean up after the previous
+            // Weir process, unless this host has other Weir instances that may need the entries.
             for (NextHop hop : isFirstCall && record.others().isEmpty() ? present.keySet() : managed) {
                 if (!needed.contains(hop) && isOurs(present.get(hop))) {
                     release(table, hop);

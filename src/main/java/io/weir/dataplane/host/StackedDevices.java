@@ -74,12 +74,12 @@ public final class StackedDevices {
     }
 
     /**
-     * Whether this is one of keepalived's macvlans. Weir enables {@code route_localnet} on no other stacked device,
-     * because forged packets for 127.0.0.0/8 could reach such a device without passing Weir's BPF filter.
+     * Whether this is one of keepalived's macvlans, the only stacked devices where {@code route_localnet} is safe. On
+     * other stacked devices, forged packets for 127.0.0.0/8 could bypass Weir's BPF filter.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
-        // keepalived's macvlans are safe because they are in private mode. In that mode, they accept no packets
-        // directly from other macvlans. Such packets would bypass Weir's filter.
+        // keepalived creates its macvlans in private mode. So another macvlan cannot bypass Weir's filter by sending
+        // packets directly to this device.
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);
     }
 

@@ -113,7 +113,7 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
 
     /**
      * Restores {@code route_localnet} on one interface, or on all if none is given. Call this before detaching the BPF
-     * programs: while the sysctl is on, only they keep other hosts from reaching 127.0.0.0/8.
+     * programs. Without their filtering, the sysctl would expose 127.0.0.0/8 to other hosts.
      */
     public void restoreLocalnet(Optional<String> interfaceName) {
         restore(entry -> interfaceName
@@ -123,7 +123,7 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
 
     /** Lets this host connect to its own VIPs. */
     public void acceptLocal() {
-        // Weir redirects packets with a local source address to lo, and accept_local admits them there. route_localnet
+        // accept_local lets Weir redirect packets to lo even though their source address is local. route_localnet
         // allows replies to 127.0.0.0/8.
         enable(List.of("ipv4/conf/" + LOOPBACK + "/accept_local", "ipv4/conf/" + LOOPBACK + LOCALNET));
     }

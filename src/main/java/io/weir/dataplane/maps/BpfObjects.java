@@ -61,7 +61,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
     private static final Set<Integer> TEMPORARY_ERRORS = Set.of(Errno.EAGAIN, Errno.ENOMEM, Errno.EBUSY);
     private static final long FIRST_PAUSE_NANOS = 1_000_000L;
 
-    /** The number of tries to arm the expiry timer. The pauses between tries double, and add up to 2 s. */
+    /** The maximum number of attempts to arm the expiry timer. With exponential backoff, they span about 2 s. */
     static final int TIMER_ATTEMPTS = 12;
 
     private final Map<String, BpfMap> maps = new ConcurrentHashMap<>();

@@ -111,10 +111,10 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
     }
 
     /**
-     * Visits the per-proxy counters of each target, once for each CPU. A target's map entry has slots for only a few
-     * proxies. Further proxies are counted in the map {@code connections}.
+     * Visits each target's per-proxy counters, once for each CPU. A target has counter slots for only a few proxies.
      *
-     * @return true if any target's slots are full, so that the caller must read {@code connections} too
+     * @return true if any target has used all its slots. The caller must then also read the BPF map {@code
+     *     connections}, which holds the counters that did not fit
      */
     private boolean forEachProxySlot(Set<Integer> indices, Field field, BiConsumer<Place, MemorySegment> visitor) {
         BpfMap map = maps.map(MapShape.TARGET_COUNTERS);
@@ -301,8 +301,8 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
     }
 
     /**
-     * Returns the usage and capacity of the flow table. An established connection counts twice, once per direction. The
-     * half-open count can be a few seconds old.
+     * Returns the usage and capacity of the flow table. The entry "flows" counts two flows per established connection,
+     * one for each direction. The entry "half_open_flows" can be a few seconds out of date.
      */
     @Override
     public Map<String, Table> tables() {

@@ -41,8 +41,8 @@ public final class DelayedBinding {
     }
 
     /**
-     * Sets the veth interface on which a looping packet acts as the clock for SNI timeouts; 0 for none. See {@code
-     * bpf/sni/tick.h}.
+     * Tells the data path which veth interface drives the timer for SNI routing (see {@code bpf/sni/tick.h}). Pass 0
+     * for none.
      */
     public static void writeTickInterface(BpfObjects objects, int interfaceIndex) {
         BpfMap map = objects.map(MapShape.HELLO_STATE);

@@ -132,7 +132,7 @@ public final class HostTables {
         maps.map(MapShape.OWN_ADDRESSES).replaceKeys(addresses, Addresses::ownAddress);
     }
 
-    /** Stores the MAC addresses of each VIP's DSR servers on other hosts. See {@code bpf/endpoint.h}. Thread-safe. */
+    /** For each VIP, stores the MACs of the remote DSR servers. See {@code bpf/endpoint.h}. Thread-safe. */
     public static void writeServerMacs(BpfMaps maps, Map<IpAddress, List<byte[]>> macs) {
         List<MemorySegment> entries = new ArrayList<>();
         macs.forEach((vip, servers) -> servers.forEach(mac -> {

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Each target's connection count and limit. The BPF map is memory-mapped, so that a limit can be written alone, without
- * overwriting the count that the data path is updating.
+ * Each target's connection count and limit. Limits are written through mmap, because a normal BPF map update would also
+ * overwrite the count, which the data path maintains.
  */
 public final class LoadTable implements TargetLoads, AutoCloseable {
     private final MappedArray loads;

@@ -13,9 +13,7 @@ import java.util.stream.IntStream;
  */
 final class MemberLists implements AutoCloseable {
 
-    /**
-     * A Maglev table can have a list of its targets. The list has room for one entry per this many slots of the table.
-     */
+    /** The size ratio between a Maglev table and its target list: a table of 1,600 slots gets a list of 100 entries. */
     private static final int SLOTS_PER_ENTRY = 16;
 
     /**

@@ -33,7 +33,7 @@ final class ServiceTable {
     /** A route's key starts with this many bits, which hold the proxy id and address family. */
     private static final int SCOPE_BITS = 32;
 
-    /** The number of bits before the port in the LPM key of a port range. */
+    /** The port's bit offset in a listener's key. Prefix lengths in {@code ranges} include this offset. */
     private static final int RANGE_BITS = Byte.SIZE * ServiceKey.PORT.offset();
 
     private static final int SOURCES_PER_FAMILY = Service.SOURCES.count() / 2;

@@ -60,8 +60,8 @@ public final class SettingsTable implements AutoCloseable {
      */
     public void initialize(Jiffies jiffies, Sizes sizes, int buckets) {
         write(Settings.HZ, jiffies.hz());
-        // An existing flow table may not have the configured size. The configured flow limit would not suit such a
-        // table, so keep the table's previous limit if it has one.
+        // When reusing a flow table whose size differs from the configured size, keep the flow limit that was chosen
+        // for that table.
         if (buckets == sizes.buckets() || maxFlows() == 0) {
             writeHighWatermark(sizes.highWatermark());
             write(Settings.MAX_FLOWS, sizes.maxConnections());
@@ -84,8 +84,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Sets the flow count at which the table is considered nearly full. As the table approaches this count, the data
-     * path frees timed-out flows sooner, and may evict new UDP flows.
+     * Sets the flow count at which the table is considered nearly full. A lower value makes the data path free
+     * timed-out flows sooner.
      */
     public void writeHighWatermark(int flows) {
         write(Settings.HIGH_WATERMARK, flows);

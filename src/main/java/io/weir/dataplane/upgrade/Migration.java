@@ -36,8 +36,8 @@ import java.util.function.Predicate;
  * <p>Other changes to a flow between steps 1 and 2 may be lost. This is safer than copying all flows again,
  * which would revive any flow that has ended since the switch.
  *
- * <p>Flow expiry is paused meanwhile, except in maps of another Weir version, where that is impossible. If
- * a flow expires there after it was copied, {@link #closeEnded} closes it in the new maps too.
+ * <p>If the old and new maps have the same ABI, flow expiry is paused during the migration. Otherwise, a flow
+ * may expire in the old maps after it was copied, and {@link #closeEnded} then closes the copy.
  */
 final class Migration {
 
@@ -175,7 +175,7 @@ final class Migration {
     }
 
     /**
-     * Marks flows as this node's own in the new table, if the node took them over from a peer during the upgrade.
+     * Updates the new flow table to show that this node owns any flows taken over from a peer during the upgrade.
      *
      * @param since the start of the upgrade, in jiffies
      */
@@ -186,8 +186,7 @@ final class Migration {
                     FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_CLAIM);
                 },
                 (_, _) -> {});
-        // Claim the flows that were active during the upgrade. This node may have just taken them over from a peer,
-        // which the new table would still name as their owner.
+        // Any flow that had traffic during the upgrade may have been taken over from a peer, so claim them all.
         flows.forEach(flow -> {
             if (flow.state() == FlowState.ESTABLISHED && isAtOrAfter(flow.lastSeen(), since)) {
                 batch.add(flow);
@@ -235,7 +234,7 @@ final class Migration {
         batch.run();
     }
 
-    /** Returns a supplier of the current time in jiffies. A fixed time would not do, as a migration takes seconds. */
+    /** Returns a clock that counts jiffies. A migration takes seconds, so a single timestamp would become stale. */
     private LongSupplier clock() {
         long startJiffies = commands.now();
         long startNanos = System.nanoTime();

@@ -62,8 +62,8 @@ import java.util.stream.Stream;
 public final class Takeover implements AutoCloseable {
 
     /**
-     * An upgrade ends by copying the flows that were created while it ran. The BPF clock can lag, so it also copies
-     * flows that are up to this much older.
+     * A safety margin for lag in the BPF clock. An upgrade's second pass copies the flows created since the first pass
+     * began, and also those created up to this many seconds earlier.
      */
     private static final int OVERLAP_SECONDS = 2;
 
@@ -285,8 +285,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Purges deleted and timed-out flows before the table shrinks. The expiry timer keeps such flows while the table
-     * has room, so we briefly pretend that the table is nearly full.
+     * Frees the records of terminated and timed-out connections, so that the rest may fit into a smaller table. Setting
+     * the high watermark to 0 makes the expiry timer free these records early.
      */
     private static void evictSilentFlows(MapSets.Opened source, int limit) {
         Counters counters = new Counters(source::map);

@@ -18,8 +18,8 @@ import java.util.OptionalDouble;
 import java.util.Set;
 
 /**
- * Why a target gets less traffic than configured. It may be excluded entirely, or get a reduced share while it
- * recovers.
+ * The conditions that reduce a target's traffic. For example, an unhealthy target is excluded, and a recovering target
+ * gets only part of its configured share.
  *
  * @param keepsUdpFlows whether existing UDP flows stay on the target during a drain
  */

@@ -47,9 +47,8 @@ public record CheckResults(
     HealthStatus health(ProxyTarget target, long now) {
         Report report = reports.get(target);
         HealthStatus localResult = local.get(target);
-        // A status broadcast by an operator overrides this node's own check result. So does a failure reported by a
-        // peer, until this node has checked the target again. Other reports count only if this node does not check the
-        // target.
+        // The order of precedence is: (1) a status broadcast by an operator, (2) a peer's failure report that this node
+        // has not verified yet, (3) this node's own check, (4) any other report from a peer.
         if (report != null
                 && (report.fact.manual() || report.awaitsCheck || localResult == null && report.peer.isPresent())) {
             Status status = report.fact.healthy() ? Status.HEALTHY : Status.UNHEALTHY;

@@ -41,8 +41,8 @@ public final class Failovers {
     }
 
     /**
-     * With {@code :failback false}, traffic must stay on the backup after the primary recovers. This method ensures
-     * that by draining the primary. Returns the same instance if nothing changes.
+     * Implements {@code :failback false}. Drains a failed primary target, so that traffic stays on the backup even
+     * after the primary recovers. Returns {@code state} itself if nothing changes.
      */
     public static State apply(State state, Stream<ProxyStatus> planned, long now) {
         if (state.adjustments().isEmpty()) {

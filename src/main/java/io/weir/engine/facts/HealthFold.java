@@ -33,8 +33,8 @@ final class HealthFold {
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.hasStatus(target, Status.UNKNOWN);
             Event.HealthChanged.Result result = change.orElse(null);
-            // A null result means that checks have stopped, so forget the target's status. The exception is UNKNOWN
-            // (never checked). Keeping that status makes the target still wait for its first check if it is re-added.
+            // A null result means that the target is no longer checked. Keep an UNKNOWN status, so that a target cannot
+            // skip its first health check by being removed and added again.
             if (result == null && !isUnchecked) {
                 local.remove(target);
                 localFaults.remove(target);
@@ -154,8 +154,7 @@ final class HealthFold {
 
     /** Whether the target is confirmed unhealthy. A peer's unverified report does not count. */
     private static boolean isDown(@Nullable HealthStatus health, UnhealthyOrigin origin) {
-        // Ignore a failure that only a peer has reported. If the report is false, the target would otherwise seem to
-        // recover later, and go through slow start needlessly.
+        // A peer's report may be wrong. Trusting it could send a healthy target through slow start.
         return origin == UnhealthyOrigin.NONE && health != null && health.status() == Status.UNHEALTHY;
     }
 }

@@ -32,8 +32,8 @@ public record Listing(List<Member> members, Set<Endpoint> former) {
     public record Member(Endpoint endpoint, int weight, int tier, Optional<String> host) {
 
         /**
-         * Converts this discovered server to a target. {@code source} is the configured SRV or file entry, whose weight
-         * scales the server's weight as a percentage.
+         * Converts this discovered server to a target. {@code source} is the configured SRV or file entry. That entry's
+         * weight is a percentage: 50 halves the server's weight.
          */
         public Target asTarget(Target source) {
             long scaled = Math.ceilDiv((long) weight * source.weight(), 100);

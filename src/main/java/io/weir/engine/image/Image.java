@@ -180,7 +180,7 @@ public record Image(
 
     public record Route(int group, boolean persistent) {}
 
-    /** The data path's attachment to an interface, either as desired or as read from the kernel. */
+    /** Describes how the data path is attached to an interface. Used for both the desired and the actual state. */
     public record Hook(int interfaceIndex, Settings.XdpMode mode) {}
 
     /**

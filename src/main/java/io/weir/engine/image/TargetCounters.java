@@ -19,6 +19,6 @@ public interface TargetCounters {
         }
     }
 
-    /** Reads the counters of targets, by index. Unknown targets are absent. May throw {@link DataplaneException}. */
+    /** Returns the counters by target index, omitting unknown targets. May throw {@link DataplaneException}. */
     Map<Integer, Reading> readCounters(Set<Integer> targets);
 }

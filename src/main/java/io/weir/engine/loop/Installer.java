@@ -46,8 +46,8 @@ final class Installer {
     }
 
     /**
-     * Checks that the kernel supports SNI routing before a change enables it. The check is skipped at startup, where a
-     * failure would also keep the proxies without SNI routes from starting.
+     * Refuses a change that enables SNI routing if the kernel does not support it. The check is skipped at startup, so
+     * that the node can still start its other proxies.
      */
     void requireSniSupport(State before, State after) {
         Set<String> newSniProxies = sniProxies(after);

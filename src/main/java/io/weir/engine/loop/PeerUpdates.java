@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Collects the changes of target state that one engine iteration makes, and then sends them to the peers. */
+/** Collects target state changes during one iteration of the engine's loop, then sends them to the peers. */
 final class PeerUpdates {
 
     private final Outbox outbox;
@@ -88,8 +88,8 @@ final class PeerUpdates {
         boolean wasHeld = old instanceof Circuit.Open open && open.held();
         if (after.circuit(target) instanceof Circuit.Open open) {
             boolean isNew = !(old instanceof Circuit.Open oldOpen) || oldOpen.since() != open.since();
-            // Do not tell peers about a circuit that opened because of a fault on this host or a failed health check.
-            // The fault does not affect them, and they verify the target's health themselves.
+            // Do not tell peers if a failed health check or a fault on this host opened the circuit. The target may
+            // still work for them, and they run their own checks.
             boolean isLocal = after.checks().localFaults().contains(target) || failedChecks.contains(target);
             if (open.held() ? isNew || !wasHeld : isNew && !isLocal) {
                 decisions.add(new Decision.Opened(target, open.held(), open.why()));

@@ -41,8 +41,8 @@ final class GroupNumbers {
     private final Map<Integer, Set<@Nullable GroupKind>> successors = new TreeMap<>();
 
     /**
-     * Starts from the numbers that the target groups had before. After a restart, a group keeps its number only if
-     * {@link #claim} is called for it again.
+     * Carries over each target group's number from the previous plan. After a restart, call {@link #claim} for every
+     * group that is still in use, or it loses its number.
      *
      * @param inMaps numbers that are still in the BPF maps, and so must not be reused yet
      */

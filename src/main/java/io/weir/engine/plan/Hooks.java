@@ -92,8 +92,8 @@ public record Hooks(Set<String> replies) {
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // If a target has a loopback address, attach to lo, but only if a proxy translates between IPv4 and IPv6. Flows
-        // taken over from a peer never go to a loopback address.
+        // A loopback target such as 127.0.0.1 needs Weir on lo only for translation between IPv4 and IPv6. Failover
+        // does not matter here, because flows taken over from a peer never have such a target.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  * @param idleTargets the targets without flows
  * @param replicaTargets the targets of flows replicated from peers
  * @param oldestFlows scans the flow table for the age of each proxy's oldest flow
- * @param checksRetiring whether to check now if interfaces that lost their last listener can be detached
+ * @param checksRetiring true if it is time to look for unused interfaces to detach
  */
 public record Installed(
         Image image,

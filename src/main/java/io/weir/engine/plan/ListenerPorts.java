@@ -124,8 +124,8 @@ final class ListenerPorts {
         int[] bits = new int[PORTS + 1];
         image.ports().forEach((port, flags) -> bits[port] = (flags & PortBits.LISTENER) == 0 ? 0 : flags);
         for (int first = 1; first < PORTS; first++) {
-            // The BPF map lists only single ports, so rebuild the port ranges by merging consecutive ports with equal
-            // flags. Merge only in blocks of 1,024 ports that the bit mask ranges() marks as having a range.
+            // Adjacent ports may belong to separate listeners. Merge them only if their block of 1,024 ports is known
+            // to contain a port range.
             boolean inRange = (image.parameters().ranges() >>> first / PORTS_PER_BLOCK & 1) != 0;
             int last = first;
             while (inRange && bits[first] != 0 && bits[last + 1] == bits[first]) {

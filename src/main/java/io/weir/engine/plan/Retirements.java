@@ -14,9 +14,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Keeps Weir attached to interfaces that have no listeners left, until their connections end. Flows do not record their
- * interface. So Weir waits for each flow whose proxy listened on the interface, unless the flow started after the last
- * listener was removed.
+ * Keeps Weir attached to an interface after its last listener is removed, so that existing connections can finish.
+ * Flows do not record their interface, so Weir goes by proxy. For example, if proxy "web" stops listening on eth0 at
+ * noon, Weir stays attached to eth0 while "web" still has flows from before noon.
  *
  * @param listeners the proxies that have listened on each interface
  * @param since when each interface lost its last listener
@@ -112,8 +112,8 @@ public record Retirements(
     }
 
     /**
-     * Returns the XDP mode for each interface that Weir is waiting to detach from. This is the configured mode, unless
-     * switching to it could fail. In that case the interface keeps its current mode.
+     * Returns the hooks to keep on interfaces that have no listeners left. These hooks switch to a newly configured
+     * mode only if it is AUTO or TC, because attaching in any other mode could fail.
      */
     Map<String, Hook> hooks(State state, Image installed) {
         XdpMode configured = state.settings().xdpMode();

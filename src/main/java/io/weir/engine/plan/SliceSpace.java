@@ -12,7 +12,7 @@ final class SliceSpace {
 
     static final int CAPACITY = MapLimits.WEIR_SLOTS;
 
-    /** All Maglev tables share one array. Large tables may fill it only this far, to leave room for small tables. */
+    /** Large Maglev tables may fill only half of the shared array, to leave room for small tables. */
     private static final int LARGE_TABLE_LIMIT = CAPACITY / 2;
 
     private static final int SMALL_TABLE_LIMIT = CAPACITY / 4 * 3;

@@ -61,8 +61,8 @@ final class TargetNumbers {
     }
 
     /**
-     * Registers a target that a peer's connection uses, if there is room. The target stays registered as long as it has
-     * flows.
+     * Assigns an index to the target of a peer's connection, unless the target map is nearly full. The target keeps its
+     * index as long as it has flows.
      */
     void retain(Endpoint endpoint, long now) {
         if (isKnown(endpoint) || pool.nextFree(inMaps::get) < State.TARGET_CAPACITY - RESERVED) {

@@ -32,8 +32,8 @@ record WeightInputs(
     }
 
     /**
-     * Whether to select targets by hashing only the client's address. This also applies with a session persistence
-     * (sticky) table, so that parallel connections of a client that is not yet in the table reach the same target.
+     * Whether to select targets by hashing only the client's address. Sticky tables need this too. Otherwise a new
+     * client's parallel connections could reach different targets before the client is added to the table.
      */
     boolean isByClient(boolean isPersistent) {
         return isPersistent || hasStickyTable && algorithm.hashes();

@@ -43,7 +43,7 @@ public final class BpfMap extends BpfHandle {
     private static final NativeFunction CREATE =
             NativeFunction.libbpfInt("bpf_map_create", JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS);
 
-    /** BPF_F_INNER_MAP and BPF_F_MMAPABLE. BPF_F_MMAPABLE is set to make the values start at a page boundary. */
+    /** BPF_F_INNER_MAP, plus BPF_F_MMAPABLE to make the values start at a page boundary. */
     private static final int INNER_FLAGS = 1 << 12 | 1 << 10;
 
     /** Entries are read in batches for speed: millions per second, compared with 500,000 for single reads. */
@@ -133,7 +133,7 @@ public final class BpfMap extends BpfHandle {
         update(key, value, ANY);
     }
 
-    /** Looks up a key, which may be a heap segment. Returns the value on the heap; all zeros for a missing key. */
+    /** Returns a copy of the key's value, or all zeros if the key is missing. The key may be on the Java heap. */
     public MemorySegment get(MemorySegment key) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment value = arena.allocate(roundUp(valueSize), 8);

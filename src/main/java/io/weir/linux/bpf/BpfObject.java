@@ -114,9 +114,9 @@ public final class BpfObject implements AutoCloseable {
     }
 
     /**
-     * Creates the maps, except those that reuse an existing one, and loads the programs.
+     * Creates the maps and loads the programs. Reused maps are not created again.
      *
-     * @throws KernelException with the verifier's output if the kernel refuses
+     * @throws KernelException with the verifier's output if the kernel rejects the object
      */
     public void load() {
         StringBuilder output = new StringBuilder();

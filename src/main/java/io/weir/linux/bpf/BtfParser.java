@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Parses little-endian BTF, as clang and the kernel write it on all supported architectures. */
+/** Parses BTF. Assumes little-endian data, because all supported architectures are little-endian. */
 final class BtfParser {
 
     private static final int MAGIC = 0xeb9f;

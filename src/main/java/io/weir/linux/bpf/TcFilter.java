@@ -43,8 +43,8 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
     private static final int BOTH = INGRESS | EGRESS;
 
     /**
-     * The size of the kernel's struct tcmsg. Used to locate the struct's last field, whose upper 16 bits hold the
-     * filter's priority.
+     * The size of the kernel's struct tcmsg. Its last field, tcm_info, holds the filter's priority in the upper 16
+     * bits.
      */
     private static final int TCMSG_BYTES = 20;
 

@@ -60,7 +60,7 @@ public final class LineFile {
         OwnFiles.replace(path, OwnFiles.text(lines), permissions);
     }
 
-    /** Returns false if the write fails. Only the first of consecutive failures is logged. */
+    /** Returns false if the write fails. Logs a warning, unless the previous attempt also failed. */
     public boolean tryWrite(List<String> lines, String consequence) {
         try {
             write(lines);

@@ -115,8 +115,8 @@ public final class LockFile {
                         && fields[5].endsWith(inode)
                         && fields[6].equals(String.valueOf(position)))
                 .map(fields -> Long.valueOf(fields[4]))
-                // The device is not compared, so any user could pose as the lock's holder by locking a file with the
-                // same inode number elsewhere.
+                // Locks are matched by inode number, which is unique only within one file system. Ignore untrusted
+                // users, who could fake a match by locking a file on another file system.
                 .filter(Trust::isTrustedProcess)
                 .findFirst();
     }

@@ -130,8 +130,8 @@ public final class OwnFiles {
     }
 
     /**
-     * Atomically replaces a file or symlink. The new file gets {@code permissions}. Outside /run/weir, it gets only
-     * those permissions that the old file also had.
+     * Atomically replaces a file or symlink. Outside /run/weir, a file's permissions are never widened: a 0600 file
+     * stays 0600 even if the caller asks for 0644.
      */
     public static void replace(Path path, String text, String permissions) throws IOException {
         Path file = createParent(path);

@@ -88,8 +88,8 @@ public final class SafePath {
     }
 
     private void requireSafe(Entry entry) throws IOException {
-        // A regular file may have any owner, because logrotate may chown it. This holds only if untrusted users cannot
-        // write to its directory.
+        // Skip the owner check for a regular file in a directory that only trusted users can write to. Such a file may
+        // be a log whose owner was changed by logrotate.
         if (!entry.isFile() || isShared) {
             requireOwner(entry, trust);
         }

@@ -15,10 +15,7 @@ import java.util.stream.Stream;
  */
 public record Trust(int uid, Set<Integer> users, Set<Integer> groups) {
 
-    /**
-     * Group ids below this value are system groups. Weir has to trust them in order to use directories like /var/log,
-     * which such groups own.
-     */
+    /** Weir trusts system groups (ids below this value), because they own directories such as /var/log. */
     private static final int FIRST_LOGIN_GROUP = 1000;
 
     /** The group "users" is not trusted, because on some distributions it contains all login users. */

@@ -161,8 +161,8 @@ final class NameLookups implements AutoCloseable {
     }
 
     /**
-     * Returns the addresses of a host name. For a "srv:" or "file:" name, runs service discovery and returns an empty
-     * list, because discovery reports its targets to the engine itself.
+     * Returns the addresses of a host name. A "srv:" or "file:" name is passed to service discovery instead, and the
+     * returned list is empty.
      */
     List<IpAddress> resolve(String host) {
         if (TargetSource.parse(host).isPresent()) {

@@ -105,8 +105,8 @@ final class TargetChecks implements AutoCloseable {
             updateConfigured(probes, absent, snapshot.proxies());
         }
         lastSnapshot = snapshot;
-        // The engine forgets a target's health if, for example, the target is removed and added again. Report those
-        // health check results to it again.
+        // Resend any health status that the engine has forgotten, for example because the target was removed and added
+        // again.
         prober.reportAgain(localProbes.keySet().stream()
                 .filter(target -> results.status(target) == HealthTrack.Status.UNKNOWN)
                 .collect(Collectors.toSet()));

@@ -46,7 +46,7 @@ public final class AddressHook {
     }
 
     /**
-     * @param configuration returns empty to disable the hook
+     * @param configuration supplies the current configuration, or an empty Optional to disable the hook
      * @param onMoved called after addresses have moved to this host
      */
     public AddressHook(

@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
 /**
  * Warns if IP forwarding lets clients reach the targets directly.
  *
- * @param passes whether the firewall accepts a packet
- * @param caveat a prefix for the warning, if the result is uncertain
+ * @param passes tests whether the firewall accepts a packet
+ * @param caveat text that starts the warning, such as "unless a firewall rule stops them"; may be empty
  */
 record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate<String> hasInterface) {
 

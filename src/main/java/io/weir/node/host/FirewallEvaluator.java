@@ -109,8 +109,8 @@ record FirewallEvaluator(Map<String, List<JsonNode>> rules, FirewallPacket packe
             return Optional.empty();
         }
         if (matches == FirewallMatch.MAYBE) {
-            // The rule may or may not match. If a match gives the expected outcome, continue with the next rule to see
-            // whether a non-match gives it too. Otherwise the outcome is uncertain.
+            // We cannot tell whether this rule matches. It is safe to skip if it gives the expected outcome. For
+            // example, if the later rules accept the packet anyway, an "accept" rule here makes no difference.
             return outcome == expected ? Optional.empty() : Optional.of(Outcome.UNSURE);
         }
         return Optional.of(outcome);

@@ -5,7 +5,7 @@ import static io.weir.node.host.Firewall.text;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.Optional;
 
-/** Whether a packet matches an expression of nftables (libnftables-json(5)). */
+/** Whether a packet matches an nftables expression. See libnftables-json(5) for the expression format. */
 enum FirewallMatch {
     YES,
     NO,

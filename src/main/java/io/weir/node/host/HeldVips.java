@@ -55,8 +55,8 @@ public final class HeldVips {
     /**
      * Describes the VIPs assigned to this host.
      *
-     * @param listeners the listeners' VIPs, if known. An empty element is a wildcard listener
-     * @param addresses the interface of each local address
+     * @param listeners the VIPs of the known listeners, with {@code Optional.empty()} for a wildcard listener
+     * @param addresses a map from each local address to its interface name
      */
     static List<String> of(
             Map<String, VipRole> roles,

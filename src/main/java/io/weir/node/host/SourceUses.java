@@ -115,8 +115,8 @@ public record SourceUses(
         Optional<IpAddress> vip = vips.stream().filter(route.get()::isInNetwork).findFirst();
         SourceUse asVip = new SourceUse(proxy.name(), vip, Origin.VIP, 1);
         SourceUse asHost = new SourceUse(proxy.name(), Optional.of(route.get().source()), Origin.HOST, 1);
-        // The NAT source address is the VIP if the VIP is in the target's subnet, and otherwise this host's address. A
-        // wildcard listener has no fixed VIP, so either case can occur.
+        // Targets in the VIP's subnet see the VIP as the NAT source address; other targets see this host's address.
+        // Both are possible with a wildcard listener, whose VIP is not known in advance.
         Stream<SourceUse> sameFamily = vips.isEmpty() && route.get().network().isPresent()
                 ? Stream.of(asVip, asHost)
                 : Stream.of(vip.isPresent() ? asVip : asHost);

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * A marker file that keeps a node in standby, even after a reboot. It is empty, so that it fits on a full disk.
+ * A marker file that keeps a node in standby across reboots. It is empty, so it can be created even on a full disk.
  *
  * @param runtimePath the fallback in the runtime directory, used if {@code path} cannot be created
  */

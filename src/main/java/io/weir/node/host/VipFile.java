@@ -55,7 +55,7 @@ public final class VipFile {
                 .toList();
     }
 
-    /** Returns the addresses that can move between hosts. Excludes the fixed node addresses in {@code nodes}. */
+    /** Returns the VIPs and NAT source addresses, except those tied to one host, such as the IPs in {@code nodes}. */
     public static Stream<IpAddress> floatingIps(Desired desired, Set<String> nodes) {
         return desired.proxies().stream()
                 .flatMap(proxy -> Stream.concat(

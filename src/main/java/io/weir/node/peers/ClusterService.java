@@ -190,7 +190,7 @@ public final class ClusterService implements AutoCloseable {
         return PeerReadiness.query(membership, settings.bindAddress());
     }
 
-    /** @param isOut returns true while this node cannot take a VIP; must not block */
+    /** Sets the callback that reports whether this node is unable to take a VIP. The callback must not block. */
     public void setOutOfService(BooleanSupplier isOut) {
         outOfService = isOut;
     }

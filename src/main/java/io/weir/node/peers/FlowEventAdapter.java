@@ -26,8 +26,8 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
             case FlowEvent.Closed closed -> {
                 Duration idle = Duration.ZERO;
                 CloseFlags flags = CloseFlags.NONE;
-                // This node may have reset the connection as idle while its traffic went through a peer. Send the idle
-                // time, so that the peer can detect this mistake and keep the connection.
+                // A connection can look idle here while its traffic goes through a peer. Send the idle time with the
+                // deletion, so that a peer that has seen newer packets can keep the connection.
                 if (raw.change() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP) {
                     idle = end.idle();
                     flags = new CloseFlags(CloseFlags.DELETED);

@@ -24,8 +24,8 @@ public final class InitialSync {
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * Replaces {@link #STALL_TIMEOUT} when peers still have to take over a dead node's connections. It allows for two
-     * takeover attempts.
+     * A longer {@link #STALL_TIMEOUT}, which gives the peers time for two attempts to take over a dead node's
+     * connections.
      */
     private static final Duration ORPHAN_TIMEOUT =
             Replication.LEAVE_GRACE.multipliedBy(2).plus(STALL_TIMEOUT);
@@ -46,8 +46,8 @@ public final class InitialSync {
      * Starts waiting for the peers' state.
      *
      * @param resumed true if that state survived a restart
-     * @param exclusion returns why this node cannot join, if it cannot
-     * @param missing returns what has not arrived yet
+     * @param exclusion supplies the reason why this node cannot join the cluster, or empty
+     * @param missing supplies a description of the state that has not arrived yet, or empty
      * @param progress a counter that rises as data arrives
      */
     InitialSync(

@@ -33,7 +33,7 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> warnings) {
      * Rereads the allow and deny lists, and returns the changes. Skips a file if a peer has loaded a newer version.
      *
      * @param text the running configuration
-     * @param directory files outside it are ignored
+     * @param directory the directory from which lists may be read; files elsewhere are skipped
      * @param self this node's name
      * @throws ConfigException if a file is unreadable or invalid
      */

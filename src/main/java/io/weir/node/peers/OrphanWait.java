@@ -21,7 +21,7 @@ final class OrphanWait {
     private CompletableFuture<Optional<String>> pendingQuery = CompletableFuture.completedFuture(NOT_QUERIED);
     private Optional<String> lastResult = NOT_QUERIED;
 
-    /** @param query returns why startup must still wait, or empty. It asks the peers, which can take seconds */
+    /** @param query asks the peers, and returns a reason to delay startup, if any. It may block for seconds */
     OrphanWait(Supplier<Optional<String>> query) {
         this.query = query;
     }

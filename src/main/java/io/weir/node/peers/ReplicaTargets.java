@@ -23,9 +23,8 @@ import java.util.function.UnaryOperator;
  * Adds the targets of the peers' TCP connections to this node's BPF map. Without its target, a connection would hang
  * after a failover.
  *
- * <p>Some targets cannot be added, for example if the map is nearly full. The command {@code weir standby} detects such
- * missing targets before a planned failover. The metric {@code lb_unprotected_connections} does not count their
- * connections.
+ * <p>Adding a target can fail, for example if the map is nearly full. Such a failure does not show up in the metric
+ * {@code lb_unprotected_connections}, but {@code weir standby} detects it before a planned failover.
  *
  * @param withReplicas selects the targets that peers still use
  */
@@ -34,8 +33,8 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     /**
      * Tells the engine which targets the peers are using.
      *
-     * <p>Skips proxies with {@code :on-unhealthy :reset}. Such a proxy would treat a target that only the peers know as
-     * unhealthy, and would reset its working connections.
+     * <p>Skips proxies with {@code :on-unhealthy :reset}. They would reset working connections, because a target counts
+     * as unhealthy if it is missing from this node's configuration.
      */
     void onReplicasStored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();

@@ -203,8 +203,7 @@ final class RevisionRunner implements Runner {
         try {
             Desired before = active();
             Desired desired = read(revision, before.settings());
-            // A rollback must work while DNS is down, so validate a rollback with the last known addresses of its host
-            // names.
+            // A rollback must work even while DNS is down, so validate it with the last known DNS results.
             Optional<String> refusal = files.history().isRollback(revision.header())
                     ? TrialPlan.capacityError(engine.dryRunWithoutDns(desired))
                     : lookupError(newHosts(before, desired)).or(() -> TrialPlan.capacityError(engine.dryRun(desired)));

@@ -69,8 +69,8 @@ public final class BackupTraffic {
     /**
      * Returns the VIPs whose traffic should go to another node, keyed by proxy number.
      *
-     * <p>If this node is master of any VRRP instance, VIPs outside its subnets are omitted. Routers may reach such a
-     * VIP through that instance's address.
+     * <p>A node that is master of any VRRP instance returns only on-link VIPs. For the other VIPs, it may be the
+     * router's intended next hop.
      */
     static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =

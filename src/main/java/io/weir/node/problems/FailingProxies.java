@@ -44,10 +44,10 @@ public final class FailingProxies {
     /** After a VIP leaves this host, late connection attempts may still arrive and fail. Ignore them this long. */
     private static final Duration FAILOVER_GRACE = Duration.ofSeconds(3);
 
-    /** How long a failed connection counts toward an alert, from the time when the failure is detected. */
+    /** After a connection failure is detected, it counts toward an alert for this long. */
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
 
-    /** Reading BPF counters is slow, so the pause between two polls is this duration times the number of counters. */
+    /** Reading BPF counters is slow, so each counter adds this much time to the pause between polls. */
     private static final Duration PAUSE_PER_COUNTER = Duration.ofNanos(500_000);
 
     private final DataPathCounts counts;

@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  *
  * <ul>
  * <li>Master or standalone: a VIP that has disappeared from the host is "lost", and fails the readiness check.
- *     Any other absent VIP is "missing" if it belongs to a local subnet. (Outside these, it needs no ARP.)
+ *     Any other absent VIP is "missing" if it is on-link. (Routed VIPs need no ARP.)
  * <li>Unknown: an absent on-link VIP is reported only if no other host answers ARP or NDP for it.
  * <li>Any other role, such as backup: nothing is reported, because the VIPs belong on another host.
  * </ul>

@@ -70,7 +70,7 @@ final class TargetPool {
         return missingClients() == 0 || imbalance(0).isWithin(0);
     }
 
-    /** Returns each target's excess connections. A target that has 10 but should have 6 gives 4. */
+    /** Returns how many connections each target has in excess of its fair share. */
     IntStream surplus() {
         return IntStream.of(imbalance(missingClients()).surplus()).map(count -> Math.max(0, count));
     }

@@ -24,8 +24,8 @@ import java.util.function.Function;
 public record NodeFile(ConfigFile content, List<String> listWarnings) {
 
     /**
-     * Reads the configuration file and the access lists that it refers to. A broken list is ignored if the node takes
-     * its lists from a stored configuration revision instead.
+     * Reads the configuration file and its access list files. If the node uses a stored configuration revision, it does
+     * not need the list files, so errors in them are ignored.
      *
      * @throws ConfigException with all errors in the file
      */

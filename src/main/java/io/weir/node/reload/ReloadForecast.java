@@ -25,8 +25,8 @@ public final class ReloadForecast {
     /**
      * Predicts which edits in this file a reload would refuse. Returns an empty list if it cannot tell.
      *
-     * @param isReplacement selects the running node to compare with. If true, it is the node with the file's {@code
-     *     :pin-path}. If false, it is the node that was started with this file
+     * @param isReplacement true to check the file even if the running node was started with a different one. The node
+     *     is then found by its {@code :pin-path}
      */
     public static List<String> refusals(Path file, boolean isReplacement) {
         try {

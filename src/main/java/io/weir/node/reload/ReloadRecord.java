@@ -83,8 +83,8 @@ public final class ReloadRecord {
 
     /** Saves a copy of the configuration file, to detect later edits. */
     public void recordNodeFile(Desired content) {
-        // Save a copy of the configuration file only if :revisions is enabled. The running configuration then comes
-        // from the cluster, so it does not show what the file contained.
+        // The copy is needed only with :revisions, where the node runs the cluster's configuration instead of its own
+        // file.
         if (content.settings().revisions()) {
             write(nodeFile(file), List.of(ConfigText.compact(content)));
         }

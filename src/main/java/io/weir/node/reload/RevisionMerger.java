@@ -31,7 +31,7 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
 
     private static final int MAX_ATTEMPTS = 4;
 
-    /** A reload that is refused in less than this time is retried, because the likely cause is a concurrent reload. */
+    /** A reload is retried only if it fails within this time. A quick failure suggests a race with another reload. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -78,8 +78,8 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
     }
 
     /**
-     * Whether the operator has edited cluster-wide settings in the file. They count as edited if they match neither the
-     * previous file, the running configuration, nor the defaults.
+     * Whether the operator has edited cluster-wide settings in the file. To count as edited, they must differ from the
+     * previous file, from the running configuration and from the defaults.
      */
     static boolean hasSharedEdits(Desired file, Desired previous, Desired running) {
         return Stream.of(previous, running, new Desired(List.of(), Settings.DEFAULT))

@@ -39,7 +39,7 @@ public final class StateStore implements AutoCloseable {
     /** The longest time that an operator's command waits for its change to be saved to the state files. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Limits the load of saving: a save that takes 50 ms is followed by a 500 ms pause. */
+    /** Throttles saves. For example, a save that takes 50 ms is followed by a 500 ms pause. */
     private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;

@@ -29,10 +29,10 @@ public final class VipWatch implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipWatch.class);
 
-    /** A line of the stored roles: the time of the last change, the role and the VRRP instance. */
+    /** Matches a line of the roles file: the time of the last change, the role, and the VRRP instance's name. */
     private static final Pattern STORED_ROLE = Pattern.compile("([0-9]{1,18}) ([A-Z]+) (.+)");
 
-    /** A report of keepalived, such as {@code INSTANCE "clients" MASTER 100}. */
+    /** Matches a line from keepalived's notify FIFO, such as {@code INSTANCE "clients" MASTER 100}. */
     private static final Pattern REPORT =
             Pattern.compile("(INSTANCE|GROUP) \"([^\"]{1,64})\" ([A-Z_]{1,32})( -?[0-9]{1,5})?");
 
@@ -166,8 +166,8 @@ public final class VipWatch implements AutoCloseable {
     }
 
     /**
-     * If a VRRP instance becomes active after all have stopped, keepalived has restarted. In that case, forgets the
-     * other instances, because they may no longer be configured.
+     * Forgets the other VRRP instances when keepalived restarts, because they may no longer be configured. A restart is
+     * assumed if all instances were stopped and one now reports another state.
      */
     private void forgetOthersIfRestarted(String instance, Told reported) {
         if (reported != Told.STOP && roles.values().stream().allMatch(VipRole.Stopped.class::isInstance)) {

@@ -47,8 +47,7 @@ class ConnectionsApiTest {
         JsonNode full = AdminFixture.json(fixture.get("/api/v1/connections?limit=6"));
         JsonNode compact = AdminFixture.json(fixture.get("/api/v1/connections/compact?limit=6"));
 
-        // The compact format abbreviates a row that resembles an earlier row. It becomes a JSON array that starts with
-        // the earlier row's index.
+        // An abbreviated row is a JSON array. Its first element is the index of a similar, earlier row.
         assertThat(compact.path("connections"))
                 .hasSize(6)
                 .filteredOn(JsonNode::isArray)

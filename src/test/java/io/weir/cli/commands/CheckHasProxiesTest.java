@@ -34,7 +34,7 @@ class CheckHasProxiesTest {
     }
 
     @Test
-    void an_invalid_file_prints_only_an_error() {
+    void the_check_command_prints_only_an_error_if_the_file_is_invalid() {
         assertThat(check("wrong.edn")).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).isEmpty();
         assertThat(err).hasToString("weir: wrong.edn:1: wrong\n");

@@ -90,7 +90,7 @@ class CliTest {
         assertThat(services.startedConfig).isNull();
     }
 
-    /** Returns every pair of a top-level {@code weir} option and a subcommand. */
+    /** Combines each top-level option with each subcommand except {@code run}. */
     static Stream<Arguments> optionsBeforeCommands() {
         return commands()
                 .filter(command -> !command.isEmpty() && !command.equals("run"))

@@ -17,10 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class RebalanceCommandTest extends NodeCommandFixture {
 
-    /**
-     * Gives two targets 10 connections each, although their weights are 70 and 30. One of the 21 generated flows has an
-     * SNI route, and is removed.
-     */
+    /** Creates an imbalance: two targets with weights 70 and 30 get 10 connections each. */
     @BeforeEach
     void addFlows() {
         fixture.flows.add(21);

@@ -188,7 +188,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_command_with_the_ifNeeded_option_is_applied_if_it_changes_the_configuration() {
+    void the_if_needed_option_does_not_skip_a_real_change() {
         fixture.put("/api/v1/proxies/web/targets", "[\"10.0.0.1:8080\", \"[2001:db8::1]:80\"]");
 
         assertThat(run("target", "add", "web", "10.0.0.1:8080", "5", "--if-needed"))

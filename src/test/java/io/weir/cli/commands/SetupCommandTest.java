@@ -225,7 +225,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void setup_makes_an_existing_keyring_readable_for_the_service() throws Exception {
+    void setup_gives_the_service_read_access_to_an_existing_keyring() throws Exception {
         Path keyring = Files.createDirectories(etc.resolve("weir")).resolve("keyring");
         Files.writeString(keyring, "key");
         Files.setPosixFilePermissions(keyring, PosixFilePermissions.fromString("rw-------"));

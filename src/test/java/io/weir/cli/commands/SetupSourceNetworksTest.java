@@ -31,7 +31,7 @@ class SetupSourceNetworksTest extends SetupFixture {
         assertThat(settings.sourceNetworks()).containsExactly(Cidr.parse("10.9.0.0/28"));
     }
 
-    /** The source address is only announced by BGP. Setup must not add it to any interface. */
+    /** Setup must not add the source address to an interface, because the BGP announcement is enough. */
     @Test
     void setup_configures_bgp_to_announce_a_source_address_given_in_cidr_notation() {
         assertThat(setup(NODE_OPTIONS + "-t 192.0.2.21 --bgp 192.0.2.254 --source-address 10.9.0.1/28"))

@@ -40,7 +40,7 @@ class StatusCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void status_shows_the_effective_weight_of_each_target_and_the_reason_for_that_weight() {
+    void status_shows_and_explains_the_effective_weight_of_each_target() {
         setUpCounters();
         fixture.operations.health().force("web", FIRST_TARGET, false);
         fixture.operations.circuits().open(Optional.of("web"), Endpoint.parse("10.0.0.3:8080"));

@@ -153,7 +153,8 @@ class KeyFileFormatsTest {
     }
 
     /**
-     * Returns an error message for each missing or unusable file. For speed, equal configurations share one instance.
+     * Returns an error message for each missing or unusable file. The check includes a slow trial load of the BPF
+     * programs, which is cached per configuration object. Interning the configuration lets the tests hit that cache.
      */
     private static List<String> missingOnHost(Path config) {
         return SERVICES.missingOnHost(

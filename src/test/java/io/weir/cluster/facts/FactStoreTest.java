@@ -105,7 +105,7 @@ class FactStoreTest {
     }
 
     @Test
-    void the_store_limits_entries_only_for_targets_that_are_not_configured() {
+    void configured_targets_are_exempt_from_the_limit_on_stored_entries() {
         for (int i = 1; i <= FactStore.UNCONFIGURED_LIMIT; i++) {
             assertThat(store.put(key(i), DOWN, 0, 0)).isEqualTo(Outcome.CHANGED);
         }

@@ -66,8 +66,8 @@ class KeyExchangeTest {
     }
 
     /**
-     * Another test asserts that {@link #canDecrypt} cannot decrypt a recorded session. That test would also pass if the
-     * method were broken. So this test shows that it works on protocol version 1, which has no forward secrecy.
+     * Proves that the test helper {@link #canDecrypt} works, by running it on a protocol version without forward
+     * secrecy. A broken helper would make the forward secrecy test pass by mistake.
      */
     @Test
     void a_leaked_pre_shared_key_can_decrypt_a_recorded_session_of_protocol_version_1() throws Exception {

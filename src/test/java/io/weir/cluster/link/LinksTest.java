@@ -223,7 +223,7 @@ class LinksTest extends LinksFixture {
     }
 
     @Test
-    void a_second_connection_of_a_peer_replaces_the_first() throws IOException {
+    void a_second_connection_from_the_same_peer_replaces_the_first() throws IOException {
         List<Optional<Integer>> receivedNumbers = Collections.synchronizedList(new ArrayList<>());
         Links receiver = node(
                 "127.0.0.1",

@@ -68,7 +68,7 @@ class HistoryTest {
     }
 
     @Test
-    void initial_revisions_with_different_access_lists_conflict_until_a_newer_revision_exists() {
+    void nodes_of_a_new_cluster_conflict_if_they_start_with_different_access_lists() {
         Header withoutList = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");

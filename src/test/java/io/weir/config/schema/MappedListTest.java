@@ -23,7 +23,7 @@ class MappedListTest {
     }
 
     @Test
-    void two_mapped_lists_have_the_same_item_only_if_its_source_value_and_mapping_function_match() {
+    void list_items_are_compared_by_their_source_values_and_mapping_functions() {
         List<?> ports = write(PORTS, 80, 443);
 
         assertThat(MappedList.haveSameItem(ports, write(PORTS, 80, 8443), 0)).isTrue();

@@ -151,8 +151,7 @@ class SetupTest extends SetupNetworkFixture {
 
     @Test
     void running_setup_again_keeps_the_vip() {
-        // The host already has the VIP. The argument of addressesToAdd() lists what an earlier setup added. If the VIP
-        // is listed there, Weir must keep adding it at each boot.
+        // The host already has the VIP. Weir must add it at boot only if it came from an earlier run of setup.
         Setup setup = Setup.of(
                 singleNodeRequest(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FakeNetwork());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();

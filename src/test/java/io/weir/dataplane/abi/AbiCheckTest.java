@@ -186,7 +186,7 @@ class AbiCheckTest {
     }
 
     @Test
-    void the_abi_check_detects_a_change_to_a_struct_or_enum_or_map() {
+    void the_abi_check_detects_changes_to_structs_enums_and_maps() {
         String source = source("weir_abi.bpf.c")
                         .replace("__u64 handshake_resets;", "__u32 handshake_resets; __u32 more;")
                         .replace("__u32 expiry_paused_until;", "__u32 sleeping;")

@@ -46,7 +46,8 @@ class HostLinksTest {
 
     @Test
     void a_nic_is_marked_as_stripping_vlan_tags_only_if_it_has_a_vlan_device() {
-        // NIC has a VLAN device, and PORT has none. The argument of host() says whether the hardware strips VLAN tags.
+        // Of the two test interfaces, NIC (eth0) has a VLAN device and PORT (eth3) does not. host(_ -> true) simulates
+        // hardware that strips VLAN tags.
         assertThat(host(_ -> true).flags(NIC) & LINK_UNTAGS).isEqualTo(LINK_UNTAGS);
         assertThat(host(_ -> true).flags(PORT) & LINK_UNTAGS).isZero();
         assertThat(host(_ -> false).flags(NIC) & LINK_UNTAGS).isZero();

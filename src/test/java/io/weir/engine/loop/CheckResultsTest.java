@@ -105,8 +105,7 @@ class CheckResultsTest {
     }
 
     /**
-     * The option "reject" refuses clients when no target is healthy. Without it, the proxy would fall back to unchecked
-     * targets.
+     * This test needs the "reject" option. By default, a proxy with no healthy targets falls back to unchecked ones.
      */
     @Test
     void an_unchecked_target_gets_no_traffic_even_if_a_peer_reports_it_as_healthy() {

@@ -19,7 +19,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void a_search_for_free_table_space_finds_a_range_that_was_released_after_the_previous_search() {
+    void released_table_space_is_found_by_the_next_search() {
         space.take(new Slice(0, 20));
         assertThat(space.find(5)).hasValue(20);
 

@@ -21,7 +21,7 @@ class BtfTest {
     }
 
     @Test
-    void a_structs_size_and_field_offsets_are_read() {
+    void the_size_and_field_offsets_of_a_struct_are_read_from_btf() {
         Btf.Struct shape = Btf.ofObject(elf).struct("shape").orElseThrow();
         assertThat(shape.size()).isEqualTo(32);
         assertThat(shape.fields())

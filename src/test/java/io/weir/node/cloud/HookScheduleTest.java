@@ -40,8 +40,8 @@ class HookScheduleTest {
     }
 
     /**
-     * Each string is a call of the address hook and its time in seconds. "take" moves the addresses to this node, and
-     * "status" checks whether this node has them.
+     * "status 3" means that the address hook is called at second 3 to check whether this node has the addresses. A
+     * "take" call moves them to this node.
      */
     @Test
     void a_new_master_immediately_moves_the_cloud_addresses_to_itself() {

@@ -49,8 +49,8 @@ class DiscoveryTest extends DiscoveryFixture {
     }
 
     /**
-     * Left: SRV records, each as "priority weight port host addresses". Right: the resulting targets, where "=2/0"
-     * means weight 2 and the first priority level.
+     * An SRV record is written as "priority weight port host addresses". An expected target is written as
+     * "address:port=weight/tier", where tier 0 has the best SRV priority.
      */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """

@@ -138,8 +138,8 @@ class ConnectionPagesTest {
     }
 
     /**
-     * Returns a random endpoint. Its port and each word of its address are -1, 0 or 1, to catch comparisons that are
-     * wrongly signed.
+     * Returns a random endpoint. Its port and address words are -1, 0 or 1, because these values expose any mix-up of
+     * signed and unsigned comparison.
      */
     private static Flow.Peer randomPeer(RandomGenerator random, boolean isV6) {
         IpAddress address = isV6

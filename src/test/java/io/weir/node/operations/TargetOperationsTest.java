@@ -95,7 +95,7 @@ class TargetOperationsTest {
     }
 
     @Test
-    void a_drain_that_times_out_is_reported_once_for_each_proxy_of_the_target() throws Exception {
+    void a_drain_timeout_is_reported_once_for_each_proxy_that_uses_the_target() throws Exception {
         List<DrainReport> ended = loadBalancer
                 .drains()
                 .start(Optional.empty(), FIRST, Optional.of(Duration.ofMillis(1)))

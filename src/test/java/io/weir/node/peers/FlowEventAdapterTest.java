@@ -105,7 +105,7 @@ class FlowEventAdapterTest {
     }
 
     @Test
-    void an_event_of_a_flow_with_an_unknown_target_is_skipped() {
+    void a_flow_event_is_skipped_if_the_target_is_unknown() {
         adapter.onEvent(
                 new FlowEvent.Opened(Instant.EPOCH, connectionTo(Optional.empty()), Optional.empty()), rawEvent(1));
         assertThat(opened).isEmpty();

@@ -28,7 +28,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void the_warning_that_a_vrrp_backup_forwards_traffic_clears_after_ten_idle_seconds() {
+    void a_vrrp_backup_stops_warning_about_forwarded_traffic_after_ten_idle_seconds() {
         counts.putConnections(0, TARGET_INDEX, 1, 1);
         counts.put(TARGET_INDEX, 1, 100);
         assertThat(reportedVipsAt(10)).isEmpty();
@@ -89,8 +89,7 @@ class BackupTrafficTest {
 
     @Test
     void a_vrrp_master_warns_about_traffic_to_an_unassigned_vip_only_if_the_vip_is_on_link() {
-        // Simulate traffic to one on-link VIP and one routed VIP. This node is master of one VRRP instance, but neither
-        // VIP is assigned to it.
+        // Simulate traffic to two VIPs that are not assigned to this host: one on-link and one routed.
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         reportedVipsAt(10);
         counts.putConnections(0, TARGET_INDEX, 1, 0);

@@ -94,16 +94,15 @@ class MissingVipsTest {
 
     /** The node is master of one VRRP instance and backup of another, so it is not expected to hold every VIP. */
     @Test
-    void a_node_that_is_both_master_and_backup_reports_a_missing_VIP_only_if_it_had_the_VIP_before() {
+    void a_node_with_mixed_vrrp_roles_reports_only_the_VIPs_that_it_has_lost() {
         Map<String, VipRole> roles = Map.of("a", MASTER, "b", BACKUP);
         assertThat(poll(WITH_VRRP, roles, host(ROUTED_VIP))).isEmpty();
         assertThat(poll(WITH_VRRP, roles, host())).containsExactly(ROUTED_VIP + " unready");
     }
 
     /**
-     * The lost VIP is reported, and normally also makes the node unready. The node stays ready if its VRRP role changed
-     * during the restart, because the VIP may then have been removed on purpose. {@code Master(3)} simulates such a
-     * role change, at time 3.
+     * Also tests readiness. Losing the VIP makes the node unready only if its VRRP role is unchanged. After a role
+     * change (here {@code Master(3)}), keepalived may have removed the VIP on purpose.
      */
     @Test
     void a_VIP_that_disappears_while_weir_restarts_is_reported_as_lost() {

@@ -125,7 +125,7 @@ class RebalanceStopTest extends RebalanceFixture {
         }
     }
 
-    /** Also checks that a rebalance appears in the target status, and ends when its API client disconnects. */
+    /** While the first rebalance runs, the target status must show it. It must end when its API client disconnects. */
     @Test
     void a_running_rebalance_blocks_a_second_rebalance() throws IOException {
         openConnections(500, 500, 0);

@@ -87,8 +87,8 @@ class RebalanceTest extends RebalanceFixture {
 
     @Test
     void a_rebalance_is_rate_limited_and_starts_with_the_connections_that_were_idle_longest() {
-        // The rate limit is 10 resets per second. A single step() resets at most 10 connections, even after a long
-        // pause. reset() returns the total so far.
+        // At 10 resets per second, 5 connections are reset in the first 500 ms. A long pause then allows only one
+        // second's worth of resets, which brings the total to 15.
         openConnections(90, 0, 0);
         RunningRebalance rebalance = fixture.rebalancer.start("web", 10, 1000);
         assertThat(rebalance.step(0).reset()).isZero();

@@ -64,9 +64,8 @@ final class FlowSetupModel {
                 && !packet.isLaterFragment
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payloadLength(packet) != 0) {
-            // The target sent data instead of a SYN-ACK. So the client must already have a direct connection to the
-            // target from this port, bypassing Weir. Unlike this model, the BPF code treats an empty ACK the same way
-            // as data.
+            // A target sends no data before its SYN-ACK, so this packet belongs to another connection, which the client
+            // opened directly to the target. (The BPF code also applies this rule to empty ACKs.)
             halfOpen.hasDirectConnection = true;
             return null;
         }

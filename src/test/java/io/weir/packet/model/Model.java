@@ -34,7 +34,7 @@ final class Model {
     private SelectionModel selection;
     private FlowSetupModel unconfirmed;
 
-    /** Creates a model whose flow tables have a capacity of {@code capacity} flows. */
+    /** @param capacity the maximum number of flows */
     Model(Setup setup, int capacity) {
         this.state = new ModelState(capacity, setup.buckets() == 1);
         this.peers = new ReplicaModel(state);

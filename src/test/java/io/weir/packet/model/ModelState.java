@@ -179,8 +179,8 @@ final class ModelState {
         /** The flow table is full. */
         FULL,
         /**
-         * The same client port already reaches the same target through another VIP. The target's replies to the two
-         * connections would look identical.
+         * The client is already connected to this target from the same source port, through another VIP. Replies on the
+         * two connections could not be told apart.
          */
         REPLY_TAKEN
     }

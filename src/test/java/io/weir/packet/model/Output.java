@@ -22,8 +22,8 @@ final class Output {
     }
 
     /**
-     * The reverse path check: whether a reply arrived on the interface that leads to its sender. A reply also passes if
-     * a VLAN tag makes that impossible to tell.
+     * The reverse path check: whether a reply arrived on the interface that leads to its sender. Tagged replies from
+     * the test's VLAN always pass, because Weir cannot tell which VLAN device will receive them.
      */
     boolean isFromTarget(Hook hook, Side side, ParsedPacket packet) {
         boolean isDeviceUnknown = packet.tagged && hook != Hook.EGRESS && RouteModel.mayBeTagged(packet.source);
@@ -39,8 +39,8 @@ final class Output {
      * host has the VIP, because in these tests it never does.
      */
     static boolean isLeftToPeer(Hook hook, ParsedPacket packet, Flow flow) {
-        // If a server on this host replies through a gateway, the BPF program assumes that the gateway is the peer that
-        // owns the flow.
+        // The server runs on this host, but a peer owns the flow. If the reply is routed through a gateway, assume that
+        // the gateway is that peer.
         return hook == Hook.EGRESS
                 && flow.state == State.SHADOWED
                 && packet.source.equals(Role.LOCAL_TARGET.address(packet.family))

@@ -7,7 +7,7 @@ import io.weir.model.IpAddress;
  *
  * @param address the address to write, which is the target's address for requests and the VIP for replies
  * @param isReply whether the packets go from the target to the client
- * @param target the flow's target, for which the packets are counted
+ * @param target the index of the flow's target, used to update its traffic counters
  */
 record Rewrite(IpAddress address, int port, boolean isReply, int target) {
 

@@ -163,10 +163,7 @@ class ExplainerTest {
                 .contains(text);
     }
 
-    /**
-     * Even in such a cluster, explain does not mention failover for per-datagram UDP flows, because they are not
-     * replicated.
-     */
+    /** Per-datagram UDP flows are not replicated, so {@code weir explain} never mentions failover for them. */
     @Test
     void explain_mentions_failover_only_for_full_nat_in_a_BGP_cluster() {
         assertThat(new Node(FULL_NAT, CLUSTER + ROUTED).explain("failover", TCP))
