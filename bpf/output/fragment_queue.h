@@ -27,8 +27,7 @@
  */
 #define QUEUE_MAX_SEGMENTS 256
 #define FRAGMENT_TIMEOUT_DIVISOR 20 /* a fragment waits for at most 1/20 of a second */
-#define SEGMENT_TIMEOUT_DIVISOR \
-	10 /* a TCP segment is queued for at most 1/10 of a second */
+#define SEGMENT_TIMEOUT_DIVISOR 10 /* a TCP segment is queued for at most 1/10 of a second */
 
 static __always_inline struct waiting_line *fragment_queue_find(void)
 {
