@@ -62,12 +62,16 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 
 /*
  * Records that a target declines SACK. Weir then stops offering SACK for a day. The one-day timer restarts whenever a
- * SYN-ACK suggests that the target would still decline.
+ * SYN-ACK suggests that the target would still decline. Window scaling is the hint, because Linux with SYN cookies
+ * declines both options together.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)
 {
-	/* A SYN-ACK reveals SACK support only if the SYN offered SACK. If it did not, use window scaling as a hint. */
+	/*
+	 * A SYN-ACK reveals SACK support only if the SYN offered SACK. If it did not, use window scaling as a hint:
+	 * Linux with SYN cookies declines both together.
+	 */
 	bool declines_scale = cookie_scale(hello->cookie) != NO_SCALE && syn_ack->scale == NO_SCALE;
 
 	if (cookie_sack(hello->cookie) ? syn_ack->sack : !declines_scale || offers_sack(learnt, settings))

@@ -314,7 +314,7 @@ final class ReplicatedFlows {
     private boolean reassign(FlowRecord flow, Map<NodeId, List<FlowRecord>> handovers) {
         NodeId other = owners.otherOwner(owner, flow).orElse(null);
         if (other == null) {
-            owners.requestFromOthers(owner, flow); // another peer may have a different version of this flow
+            owners.requestFromOthers(owner, flow); // this replica may have overwritten another peer's version
             return false;
         }
         List<FlowRecord> batch = handovers.computeIfAbsent(other, _ -> new ArrayList<>());

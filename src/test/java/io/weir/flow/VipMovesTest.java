@@ -72,7 +72,7 @@ class VipMovesTest {
         // "backup" has just taken over both flows, but the cloud still sends packets to "master". Each packet makes
         // "master" reclaim that packet's flow.
         //
-        // "backup" gives up a reclaimed flow only if the flow has been idle for 2 s. It therefore keeps flow 0
+        // "backup" gives up a reclaimed flow only if its own copy has been idle for 2 s. It therefore keeps flow 0
         // (reclaimed at once) and gives up flow 1 (reclaimed after 4 s).
         master.receivePacket(0);
         nodes.run(Duration.ofSeconds(4));

@@ -85,7 +85,7 @@ public final class SettingsTable implements AutoCloseable {
 
     /**
      * Sets the flow count at which the table is considered nearly full. A lower value makes the data path free
-     * timed-out flows sooner.
+     * timed-out flows sooner. It also leaves less room for new UDP and DSR flows.
      */
     public void writeHighWatermark(int flows) {
         write(Settings.HIGH_WATERMARK, flows);

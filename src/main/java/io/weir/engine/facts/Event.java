@@ -54,7 +54,7 @@ public sealed interface Event {
      * Sets a target's weight. If {@code source} and {@code hostname} are empty, the proxy's default group is used.
      *
      * @param hostname the name of an SNI route, normalized as in {@link SniRoute}
-     * @param target the target's configured name, or its address, such as {@code 10.0.0.1:80}
+     * @param target the target's name, or its destination as configured, such as {@code web1.example.com:80}
      */
     record SetWeight(
             String proxy, Optional<SourceRoute.Source> source, Optional<String> hostname, String target, int weight)
