@@ -77,8 +77,8 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 	struct packet *packet = &scratch->packet;
 
 	/*
-	 * A full NAT listener can also have plain NAT flows. Translate their replies here: such a listener's servers
-	 * may use any gateway, so the replies may never reach the peer.
+	 * If the listener uses full NAT, the gateway can be any router, so do not assume that it is the peer. This
+	 * applies even if this particular flow uses plain NAT.
 	 */
 	return is_own_full_nat_reply(scratch) ||
 	       (hook_is_egress(packet) && scratch->entry.flow.state == FLOW_SHADOWED && is_from_own_address(packet) &&

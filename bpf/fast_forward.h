@@ -189,9 +189,8 @@ static __always_inline bool found_is_unchanged(const struct found_flow *found, _
 	const struct flow *flow = found->flow;
 
 	/*
-	 * The caller has read these fields, and its reads must complete before flow_is_unchanged() runs. So read the
-	 * fields again and add them to "digest", which that function waits for. The caller's reads complete even
-	 * earlier, because a CPU never reorders two reads of one address.
+	 * Ensure that the caller's reads of these fields finish before the check below. It is enough to read the fields
+	 * again for the digest, because a CPU never reorders two reads of the same address.
 	 */
 	if (!is_x86())
 		digest += READ_ONCE(flow->target) + READ_ONCE(flow->mode) + READ_ONCE(flow->tunnel.family) +

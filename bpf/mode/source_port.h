@@ -122,8 +122,7 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 /*
  * Whether replies to this NAT source port could be mistaken for requests to a listener.
  *
- * The caller must have checked that some listener uses the port. So if the port is in no listener's port range, it
- * belongs to a single-port listener, which always counts as a collision.
+ * Call this only if a listener uses the same port number. For any other port, it may report a false collision.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {

@@ -54,9 +54,8 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 }
 
 /*
- * Whether the flow has a random value that tells it apart from earlier connections from the same client port. That
- * value is the source port in full NAT, or the sequence offset with the SYN proxy. Nonzero flow->scales indicates the
- * SYN proxy.
+ * Whether Weir gave this flow a random source port (full NAT) or a random sequence offset (SYN proxy). Only SYN-proxied
+ * flows have a nonzero flow->scales.
  */
 static __always_inline bool has_random_translation(const struct flow *flow)
 {

@@ -14,7 +14,7 @@
  * 3. the draining targets, sorted by index
  * 4. the weights of the active targets, if there is space
  *
- * If a table starts at slot N, its list starts at value number ceil(N / MEMBERS_SHARE).
+ * If a table starts at slot N, its list starts at offset ceil(N / MEMBERS_SHARE), in 16-bit units.
  */
 #ifndef WEIR_SELECT_MEMBERS_H
 #define WEIR_SELECT_MEMBERS_H

@@ -12,8 +12,8 @@
 
 #define WAKEUPS_PER_TICK 256 /* each wakeup injects a packet, and a CPU's backlog holds only 1,000 */
 /*
- * Weir injects a packet to run a connection's timeout handler. If this many such packets are lost, it abandons the
- * connection.
+ * Weir triggers a connection's timeout handler by injecting a wakeup packet. After this many lost wakeups, it abandons
+ * the connection.
  */
 #define WAKEUP_TRIES 5
 

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include "abi/abi.h"
 
-/* Prints "ok" if "passed" is true and "FAIL" otherwise, followed by the text "what". Returns "passed". */
+/* Records a test result, and prints it as "ok <what>" or "FAIL <what>". Returns whether the test passed. */
 bool check(bool passed, const char *what);
 
 /* Returns the loaded map with this name, or NULL. */

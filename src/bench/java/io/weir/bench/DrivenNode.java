@@ -211,7 +211,7 @@ final class DrivenNode implements AutoCloseable {
         return new Forwarded(tc.packet(), xdp.nanos() + tc.nanos());
     }
 
-    /** Checks that the handshakes were completed: fails unless the node has this many established connections. */
+    /** Throws if the node has fewer than this many established TCP connections. */
     void requireEstablished(int connections) {
         String command = "connections --state established --limit " + connections + " --pin-path " + node.pins();
         String count = router.shell(Router.BALANCER, node.checkout().command(command) + " | grep -c ^tcp || true")

@@ -13,7 +13,7 @@ import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Measures the cost of querying a node with 100 to 16,000 targets. 16,000 is close to the data path's limit. */
+/** Measures the cost of querying a node that has 100 to 16,000 targets (nearly the data path's limit). */
 final class ManyTargets implements ControlBenchmark {
 
     private static final int MIN_TARGETS = 100;

@@ -97,7 +97,7 @@ public interface Stats {
         return Map.of();
     }
 
-    /** For each reason, counts the packets dropped or handled specially since the data path was loaded. */
+    /** Counts the packets dropped or handled specially since the data path was loaded, grouped by reason. */
     List<Verdict> verdicts();
 
     /**

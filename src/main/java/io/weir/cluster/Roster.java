@@ -119,7 +119,7 @@ final class Roster {
                 .ifPresent(peer -> peer.hasSuccessor = !peer.bootId.equals(bootId));
     }
 
-    /** Declares a node dead if it has restarted but its new process has not joined in time. Call this periodically. */
+    /** A restarted node has a limited time to rejoin. Call this periodically to declare overdue nodes dead. */
     List<MembershipEvent> expire(long now) {
         List<MembershipEvent> events = new ArrayList<>();
         for (Instance peer : List.copyOf(members.values())) {

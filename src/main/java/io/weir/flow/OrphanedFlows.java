@@ -51,8 +51,8 @@ final class OrphanedFlows {
         divide(owner, survivors, now);
         absentPeers.forEach((other, absent) -> {
             if (absent.isDivided() && !other.equals(owner)) {
-                // The peer "other" left earlier, and the remaining nodes were each to take over some of its flows. The
-                // peer that has just died may not have done so yet, so divide those flows again.
+                // "owner" may have died before taking over its share of the flows of "other", a peer that left earlier.
+                // Divide those flows among the survivors again.
                 claim(other, survivors);
             }
         });

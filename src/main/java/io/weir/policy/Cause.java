@@ -29,7 +29,7 @@ public enum Cause {
         this.adjective = adjective;
     }
 
-    /** A hard cause keeps a target out of service even if no other target is left. */
+    /** Whether this cause forbids using the target even as a last resort, when all other targets are down. */
     boolean isHard() {
         return hard;
     }

@@ -16,8 +16,8 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     private static final double STEP = 0.25;
 
     /**
-     * How strongly the weights react to uneven load. If fixed weights would give two targets the load ratio r, the
-     * adjusted weights give r^(1 / (1 + EXPONENT)). So 8:1 becomes 2:1.
+     * How strongly the weights react to uneven load. The value 2 reduces the load ratio of two targets to its cube
+     * root: for example, from 8:1 to 2:1.
      */
     private static final double EXPONENT = 2;
 

@@ -6,6 +6,6 @@ public interface TargetLoads {
 
     int open(int target);
 
-    /** The target's connection limit, or 0 for none. If proxies differ, the lowest limit applies. */
+    /** The target's connection limit, or 0 for none. If several proxies set a limit, the lowest one applies. */
     int limit(int target);
 }

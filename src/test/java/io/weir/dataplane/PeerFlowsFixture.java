@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 
-/** Opens a data path with clustering enabled, and creates flows to replicate to it. */
+/** Opens a data path with clustering enabled, and builds sample flows of a simulated peer. */
 abstract class PeerFlowsFixture {
 
     static final NodeId PEER = new NodeId("peer");

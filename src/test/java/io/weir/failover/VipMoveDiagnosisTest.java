@@ -78,7 +78,7 @@ class VipMoveDiagnosisTest {
     }
 
     @Test
-    void the_machine_counts_as_stalled_while_the_timers_of_all_cpus_are_late() {
+    void the_whole_machine_is_stalled_only_while_all_cpus_are_stalled_at_once() {
         SchedulingDelays delays = new SchedulingDelays(2);
         delays.add(0, delay(0, 100));
         delays.add(1, delay(70, 150));

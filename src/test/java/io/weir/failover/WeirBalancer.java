@@ -27,8 +27,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Runs Weir on a host, using the example configuration of an HA pair with this host's paths. With more than two hosts,
- * the additional hosts are added to the cluster's seed list.
+ * Runs one Weir node, using the example configuration for an HA pair with adjusted file paths. If the cluster has more
+ * than two nodes, the extra nodes are added to the seed list.
  */
 public final class WeirBalancer implements Balancer {
 

@@ -109,8 +109,7 @@ class ConsulTest {
     @Test
     void weir_finds_all_instances_if_consul_marks_its_udp_answer_as_truncated() {
         Consul consul = Consul.start(balancer, 8600, "enable_truncate = true");
-        // Consul's answer fits into dnsmasq's limit of 512 bytes. So if it is marked as truncated, Consul has set the
-        // flag.
+        // The TC flag must come from Consul. dnsmasq truncates only answers above 512 bytes, and this one is smaller.
         Dnsmasq.start(balancer, "--server=/consul/127.0.0.1#8600", "--edns-packet-max=512");
         addInstances(consul, 0, 5);
         startNode();

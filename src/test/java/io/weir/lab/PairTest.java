@@ -116,7 +116,7 @@ class PairTest {
 
     @Test
     @Order(3)
-    void the_VIPs_on_the_client_and_server_networks_move_when_keepalived_is_killed() {
+    void killing_keepalived_moves_both_the_client_side_and_the_server_side_VIPs() {
         openConnections();
         Result result = drill.failMaster(Fault.KILL, OBSERVATION_TIME);
         assertAllSurvived(result.outcome());

@@ -11,7 +11,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
 import java.util.SplittableRandom;
 
-/** A client's UDP socket to a {@link Backend}. Unlike a {@link EchoClient}, it fails if a single datagram is lost. */
+/** A client's UDP socket to a {@link Backend}. Unlike an {@link EchoClient}, it fails if any datagram is lost. */
 record StrictUdpClient(DatagramSocket socket) implements AutoCloseable {
 
     static StrictUdpClient open(Host host, String destination, int port) {

@@ -100,7 +100,7 @@ class HiddenFieldsTest {
      * constructor can lose those fields.
      */
     @Test
-    void product_code_avoids_record_constructors_that_lose_fields() {
+    void only_approved_classes_call_the_constructor_of_a_record_with_hidden_fields() {
         assertThat(PRODUCT_CLASSES).extracting(CompiledClass::name).contains(Probe.class.getName());
         assertThat(forbiddenConstructions(PRODUCT_CLASSES))
                 .as("use a with method")

@@ -42,7 +42,8 @@ public record Packet(
     /**
      * An IPv6 extension header.
      *
-     * @param body the bytes after the next header and length fields; its length plus 2 must be a multiple of 8
+     * @param body the header without its first two bytes (Next Header and Hdr Ext Len). The whole header must be a
+     *     multiple of 8 bytes long.
      */
     public record Extension(int type, byte[] body) {}
 

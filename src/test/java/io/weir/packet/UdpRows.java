@@ -108,8 +108,8 @@ final class UdpRows {
                         .atAllHooks()
                         .counting(Reason.TABLE_FULL),
                 Row.of("UDP flows get half of the table, and the rest is for TCP", script -> {
-                            // The high watermark is 3/4 of the table size, so this table holds 4 flows. UDP may use
-                            // half, so the third UDP flow does not fit.
+                            // With a high watermark of 3 (75% full), the table holds 4 flows. Only 2 of them may be
+                            // UDP.
                             script.configure(setup -> setup.withHighWatermark(3));
                             confirm(script, 5000);
                             confirm(script, 5001);

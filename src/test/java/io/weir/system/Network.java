@@ -149,10 +149,7 @@ final class Network {
         return "02:00:00:00:%02x:%02x".formatted(address.net(), address.host());
     }
 
-    /**
-     * Returns the servers if {@code ofServers} is true. Otherwise returns the router and {@link #neighbour}, a client
-     * in the servers' network.
-     */
+    /** Returns the hosts that send packets directly to the load balancers, on either the server or the client side. */
     List<Host> neighbours(boolean ofServers) {
         return ofServers ? List.copyOf(servers) : List.of(router, neighbour);
     }

@@ -79,8 +79,8 @@ record RebalanceResult(Configuration configuration, Service service, String prox
     }
 
     /**
-     * Whether, for every server, the count in the rebalance report is at least the number of {@code connections} that
-     * went to that server.
+     * Whether the rebalance report accounts for all of {@code connections}. For example, if three of them went to one
+     * server, the report must show at least 3 for that server.
      *
      * @param field the name of the per-target counter to read from the report
      */

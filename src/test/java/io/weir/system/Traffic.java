@@ -116,7 +116,7 @@ final class Traffic implements AutoCloseable {
                 .count();
     }
 
-    /** The clients that a service must serve. */
+    /** Returns the clients that should be able to connect to this service. */
     List<Address> clients(Service service) {
         List<Address> clients = new ArrayList<>(Address.CLIENTS);
         if (service.has(SOURCE_ROUTE)) {

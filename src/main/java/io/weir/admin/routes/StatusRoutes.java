@@ -145,7 +145,7 @@ public final class StatusRoutes {
         }
     }
 
-    /** @param why explains why BGP does not announce the prefix; empty for an announced prefix */
+    /** @param why the reason for not announcing the prefix over BGP; empty if it is announced */
     public record SourceAnnouncementView(String prefix, boolean announced, String why) {
         static SourceAnnouncementView of(BgpStatus.Source source) {
             String reason = source.withheld().orElse("");

@@ -171,7 +171,7 @@ final class LocalDecisions {
         return discarded;
     }
 
-    /** Returns this node's failed checks that contradict a peer's unverified report that the target is healthy. */
+    /** Returns the failed local checks of targets that a peer merely assumes to be healthy. */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

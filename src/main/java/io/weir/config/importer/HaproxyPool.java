@@ -25,7 +25,7 @@ final class HaproxyPool {
             id guid maxqueue minconn resolvers resolve-prefer resolve-opts resolve-net init-state pool-max-conn pool-purge-delay pool-low-conn
             max-reuse tcp-ut cookie sni verifyhost crt alpn check-alpn check-proto ciphers ciphersuites ssl-min-ver ssl-max-ver agent-port
             agent-inter agent-send agent-addr on-error error-limit tfo enabled stick non-stick""");
-    /** The server options that this class or {@link HaproxyCheck} converts. */
+    /** The server options that are converted, either here or in {@link HaproxyCheck}. */
     private static final Set<String> IMPORTED = Patterns.keywords("""
             weight maxconn backup check inter rise fall port addr check-ssl check-sni check-send-proxy verify ca-file send-proxy send-proxy-v2 source usesrc
             on-marked-down track init-addr""");

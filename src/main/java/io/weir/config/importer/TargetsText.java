@@ -61,7 +61,7 @@ final class TargetsText {
                 : text.substring(0, timing) + lineBreak + text.substring(timing);
     }
 
-    /** Returns the target list for a pool, as configuration text. Pass no pool to refuse all clients. */
+    /** Formats a pool's targets as configuration text. If the pool is absent, the result refuses all clients. */
     String of(Optional<Pool> pool, String lineBreak) {
         if (pool.isEmpty()) {
             // Weir does not allow an empty target list, so write one target with weight 0, which refuses all clients.

@@ -117,8 +117,8 @@ public final class Attachments {
     }
 
     /**
-     * Replaces the attached BPF programs one by one. Interfaces that face the targets go first, because an old program
-     * may not recognize replies to a new program's flows.
+     * Replaces the attached BPF programs one by one, starting with the interfaces that face the targets. Otherwise a
+     * new program could open a flow, and an old program might fail to recognize the target's reply.
      *
      * @param onReplaced called after each replacement
      */

@@ -102,8 +102,8 @@ final class PeriodicCounts {
     }
 
     /**
-     * Counts each target's open connections. When a listener changes, its proxy may get a new id, but open connections
-     * keep the old id. So connections with an unknown proxy id count too.
+     * Counts each target's open connections, including those that still carry an obsolete proxy id. (A proxy may get a
+     * new id when its listener changes.)
      */
     private Map<ProxyTarget, Long> connections(Collection<ProxyTarget> targets, Ids ids) {
         if (targets.isEmpty()) {

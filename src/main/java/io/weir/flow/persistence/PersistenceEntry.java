@@ -9,7 +9,7 @@ import java.util.Optional;
 /**
  * Pins a client to a server. Times are relative, because the clocks of hosts differ.
  *
- * @param server empty if an operator has cleared the entry, which is kept so that peers learn of this
+ * @param server empty for a tombstone, which tells the peers that an operator has cleared the entry
  * @param age the time since the entry was last used or cleared
  * @param ttl the time until it expires
  */

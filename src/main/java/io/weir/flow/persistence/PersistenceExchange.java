@@ -23,8 +23,8 @@ public final class PersistenceExchange {
     private static final int FRAMES_PER_ROUND = 16;
 
     /**
-     * An update holds the changes since the previous update. It reaches back this much further, so that coarse
-     * timestamps cannot cause a missed change.
+     * Each update sends the changes from one time window. The windows overlap by this much, so that no change is missed
+     * because of an imprecise timestamp.
      */
     private static final long OVERLAP_MS = 20;
 

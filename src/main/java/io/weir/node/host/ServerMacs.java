@@ -27,8 +27,8 @@ public final class ServerMacs {
     private final Consumer<Map<IpAddress, List<byte[]>>> dataplane;
 
     /**
-     * The last known MAC address of each server. Failed servers are kept too. Otherwise, if one recovered while the
-     * daemon is stopped, its MAC would be missing from the data path.
+     * The last known MAC address of each server. This includes servers that are down, because they may come back while
+     * the data path is running without the daemon.
      */
     private final Map<IpAddress, byte[]> knownMacs = new HashMap<>();
 

@@ -88,8 +88,7 @@ final class TargetPool {
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
         // Changing the weights rebuilds the Maglev table, so do it only if the set of underloaded targets has changed.
-        // While the set is the same, the old weights stay correct, because these targets all catch up at the same
-        // relative pace.
+        // For an unchanged set, the new weights would have about the same ratios as the old ones.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

@@ -23,7 +23,7 @@ public record ConfigSource(Path file, boolean statistics, UnaryOperator<Proposal
     /** A configuration to load. If {@code installer} is present, a reload calls it to apply the configuration. */
     public record Proposal(ConfigFile file, Desired desired, Optional<Consumer<Desired>> installer) {
 
-        /** Throws a {@link ConfigException} if there are errors. Each error's key is a path in the configuration. */
+        /** Throws a {@link ConfigException} if there are errors. The map holds error messages by configuration path. */
         void requireNoErrors(Map<String, String> errors) {
             if (!errors.isEmpty()) {
                 throw file.wrong(errors);

@@ -22,7 +22,7 @@ public final class ReloadRequests implements AutoCloseable {
     private final ExecutorService executor = Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("weir-reload").daemon().factory());
 
-    /** @param reload performs a reload and must not throw. Its argument is the reason for the reload, for the log */
+    /** @param reload performs a reload and must not throw. It receives the reason, for use in log messages */
     public ReloadRequests(Consumer<String> reload) {
         this.reload = reload;
     }

@@ -63,7 +63,7 @@ final class FileAccessTest {
     }
 
     @Test
-    void for_a_symlink_the_permissions_of_both_its_directory_and_its_target_are_checked() throws IOException {
+    void the_permission_check_covers_both_the_target_and_the_parent_directory_of_a_symlink() throws IOException {
         chmod(folder, "rwxr-xr-x");
         chmod(file, "rw-r--r--");
         Path linkDirectory = Files.createDirectory(directory.resolve("open"));

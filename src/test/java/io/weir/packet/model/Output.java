@@ -35,8 +35,9 @@ final class Output {
     }
 
     /**
-     * Whether this reply is left for a peer to translate. Unlike the BPF program, the model need not check whether this
-     * host has the VIP, because in these tests it never does.
+     * Whether this host should skip translating a reply, because a peer will translate it.
+     *
+     * <p>The model assumes that this host does not have the VIP. The real BPF program checks that.
      */
     static boolean isLeftToPeer(Hook hook, ParsedPacket packet, Flow flow) {
         // The server runs on this host, but a peer owns the flow. If the reply is routed through a gateway, assume that
