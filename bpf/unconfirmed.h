@@ -22,6 +22,7 @@
 #include "output/reverse_path.h"
 #include "select/limit.h"
 #include "select/members.h"
+#include "select/pool.h"
 
 /* Builds the packet's lookup key for this direction in scratch->entry, unless an earlier step has already built it. */
 static __always_inline struct flow_entry *packet_key(struct scratch *scratch, enum direction direction)
@@ -146,12 +147,20 @@ __noinline enum step find_shadow_of_request(hook_context *context, struct scratc
  */
 static __always_inline enum step pick_up(hook_context *context, struct scratch *scratch, const struct service *service)
 {
+	const struct settings *settings = settings_find();
+
 	if (was_just_confirmed(&scratch->entry))
 		return STEP_FIND_CONFIRMED;
 	if (find_deleted(context, scratch))
 		return STEP_TRACK_DELETED;
 	if (!(service->flags & SERVICE_HAS_VIP))
 		return refuse(scratch, REASON_NO_FLOW);
+	/*
+	 * An upgrade may be about to copy this connection's flow. Unless the hash alone selects the target, a guess
+	 * could reach the wrong server, which would reset the connection.
+	 */
+	if ((is_pooled(service, settings) || service->retries) && is_expiry_paused(settings, jiffies()))
+		return refuse(scratch, REASON_FLOW_PENDING);
 	return mode_proxies_listener(service) ? refuse(scratch, REASON_CONNECTION_UNKNOWN) : STEP_OPEN_FLOW;
 }
 

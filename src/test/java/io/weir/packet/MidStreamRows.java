@@ -10,10 +10,12 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.TCP;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Tables.State;
 import io.weir.stats.Reason;
 import java.util.List;
+import java.util.Map;
 
 /** Test cases for connections that the data path first sees after their handshake, or after one end has closed. */
 final class MidStreamRows {
@@ -31,6 +33,16 @@ final class MidStreamRows {
 
     static List<Row> all() {
         return List.of(
+                waitsForUpgrade("round robin", Pooling.of(Flag.ROUND_ROBIN.bit())),
+                waitsForUpgrade("least connections", Pooling.of(Flag.LEAST.bit())),
+                waitsForUpgrade("stored persistence", Pooling.NONE.withPersistence(32, 128)),
+                waitsForUpgrade("a connection limit", Pooling.NONE.withLimits(Map.of(TARGET, 5))),
+                waitsForUpgrade("retries", Pooling.NONE.withRetries(1)),
+                Row.of("during an upgrade, a listener that selects by hash still picks up connections", script -> {
+                            ExpiryTimer.pauseExpiry(script, 30);
+                            adopt(script, ACK);
+                        })
+                        .counting(Reason.PICKED_UP),
                 Row.of("a connection picked up by its client's FIN closes with the target's FIN", script -> {
                             adopt(script, FIN | ACK);
                             Packet fin = ackOfClientFin(script, FIN | ACK);
@@ -107,6 +119,17 @@ final class MidStreamRows {
                             assertThat(script.halfOpen(CLIENT, VIP, TCP)).isEmpty();
                         })
                         .counting(Reason.PICKED_UP));
+    }
+
+    private static Row waitsForUpgrade(String feature, Pooling pooling) {
+        return Row.of("with " + feature + ", a connection is not picked up until an upgrade has finished", script -> {
+                    PoolRows.setPool(script, pooling, TARGET);
+                    ExpiryTimer.pauseExpiry(script, 30);
+                    script.fromClient(script.tcp(CLIENT, VIP, ACK)).dropped(Reason.FLOW_PENDING);
+                    ExpiryTimer.pauseExpiry(script, -1);
+                    adopt(script, ACK);
+                })
+                .counting(Reason.FLOW_PENDING, Reason.PICKED_UP);
     }
 
     private static void adopt(PacketScript script, int flags) {

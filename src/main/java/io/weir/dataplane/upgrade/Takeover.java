@@ -57,7 +57,8 @@ import java.util.stream.Stream;
  * expire and be counted twice. After a crash, this pause ends by itself within 60 seconds.
  *
  * <p>Until COMPLETED, the new programs do not know the flows that began after the first copy. A listener with a
- * VIP still forwards their packets: it selects a target by hash again, which gives the same target as before.
+ * VIP still forwards their TCP packets if the hash alone selects the target. With round robin, for example, it drops
+ * the packets, and the clients retransmit them.
  */
 public final class Takeover implements AutoCloseable {
 
