@@ -228,13 +228,17 @@ resume routed "$routed"
 for host in old new; do
 	await "the $host node has no replicas left" metric "$host" lb_cluster_conntrack_sync "== 0"
 done
+# Open the connections for the upgrade below now, while the number of replicas is still exact. They stay idle, so they keep their owner.
+route_via new
+connect orphaned hold 80
+orphaned=$!
+await "the earlier node has replicas of the connections that must survive its upgrade" metric old lb_cluster_conntrack_sync "== 5"
 # Open one UDP flow through each node, and count the replicas before rerouting either flow to the other node. After rerouting, the first
 # node keeps the flow as its own for a while, so the number of replicas would depend on the timing.
-route_via new
 connect split large 55
 split=$!
 [[ $expected == unprotected ]] ||
-	await "the earlier node has a replica of the flow that this revision fragments" metric old lb_cluster_conntrack_sync "== 1"
+	await "the earlier node has a replica of the flow that this revision fragments" metric old lb_cluster_conntrack_sync "== 6"
 route_via old
 connect large large 54
 large=$!
@@ -246,11 +250,6 @@ resume split "$split"
 await "the nodes are still in one cluster" is_clustered
 
 # Upgrade the earlier node while its peer is dead. Only the earlier node's replicas then know the peer's connections.
-route_via new
-before=$(in_host old curl -s http://127.0.0.1:9090/metrics | awk '$1 == "lb_cluster_conntrack_sync" { print $2 }')
-connect orphaned hold 80
-orphaned=$!
-await "the earlier node has replicas of the new connections" metric old lb_cluster_conntrack_sync ">= $before + 5"
 kill -KILL "${nodes[@]}"
 wait "${nodes[@]}" 2>/dev/null || true
 # Change the target's port, so that a connection without a flow record cannot reach its server by chance.

@@ -237,15 +237,22 @@ class RevisionsTest {
                 .contains("active on 2 nodes");
         // Make the rollback fail on node 2, by replacing extra0 with a tun device of the same name. The configuration
         // still passes validation, but the data path cannot attach to the device.
-        HOSTS[2].run("ip link delete extra0 && ip tuntap add extra0 mode tun");
+        HOSTS[2].run("ip link delete extra0");
+        // Without this wait, the next wait could end while node 2 still sees the deleted interface.
+        awaitRollbackDryRun("there is no interface of this name");
+        HOSTS[2].run("ip tuntap add extra0 mode tun");
+        awaitRollbackDryRun("2 nodes can run it");
 
-        Await.until(
-                "lb-2 knows the new interface",
-                () -> api(1, "revisions/rollback?dry-run=true", "{}").contains("2 nodes can run it"));
         assertThat(api(1, "revisions/rollback", "{}")).contains("was reverted, because it failed on lb-2");
 
         assertThat(respondingServers()).containsOnly("web1");
         assertThat(apply(PROXIES, "")).contains("active on 2 nodes");
+    }
+
+    private static void awaitRollbackDryRun(String answer) {
+        Await.until(
+                "a dry run of the rollback answers: " + answer,
+                () -> api(1, "revisions/rollback?dry-run=true", "{}").contains(answer));
     }
 
     @Test
