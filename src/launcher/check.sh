@@ -142,9 +142,10 @@ build_revision() {
     local tree=$TARGET/upgrade/$1 commit
     commit=$(git -C "$ROOT" rev-parse --quiet --verify "$1^{commit}") ||
         die "--against takes a revision or the directory of a built checkout, and '$1' is neither"
-    [[ -d $tree ]] || git clone --quiet "$ROOT" "$tree"
-    git -C "$tree" fetch --quiet
-    git -C "$tree" checkout --quiet "$commit"
+    # If the directory existed without a repository of its own, git would find the enclosing one and switch the user's working tree.
+    git init --quiet "$tree"
+    git -C "$tree" fetch --quiet "$ROOT" "$commit"
+    git -C "$tree" checkout --quiet --force "$commit"
     "$tree/weir" build
 }
 

@@ -177,7 +177,7 @@ later_package() {
 released_package() {
     local tree=$PWD/target/upgrade/$1
     if ! compgen -G "$tree/target/weir_*.deb" >/dev/null; then
-        [[ -d $tree ]] || git clone --quiet . "$tree" || return
+        [[ -d $tree/.git ]] || git clone --quiet . "$tree" || return
         git -C "$tree" checkout --quiet "$1" && "$tree/weir" package >&2 || return
     fi
     compgen -G "$tree/target/weir_*.deb"

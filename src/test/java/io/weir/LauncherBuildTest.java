@@ -108,6 +108,24 @@ class LauncherBuildTest {
         assertThat(bash(script, directory)).isEqualTo("1600000000\n");
     }
 
+    @Test
+    void building_a_revision_leaves_the_working_tree_alone_if_the_build_directory_is_not_a_clone(
+            @TempDir Path directory) throws Exception {
+        String script = COMMIT_FUNCTION + """
+                . src/launcher/check.sh
+                ROOT=$1 TARGET=$1/target
+                git init -q $ROOT
+                for version in old new; do
+                    echo "echo $version" >$ROOT/weir; chmod +x $ROOT/weir
+                    git -C $ROOT add weir; commit $ROOT; git -C $ROOT tag $version
+                done
+                mkdir -p $TARGET/upgrade/old
+                build_revision old
+                $ROOT/weir
+                """;
+        assertThat(bash(script, directory)).isEqualTo("old\nnew\n");
+    }
+
     private static final String COMMIT_FUNCTION = """
             commit() {
                 git init -q $1
