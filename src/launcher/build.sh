@@ -14,9 +14,10 @@
 
 # Prints the class path. It uses copies of the libraries, because other users cannot read the Maven repository in the builder's home.
 runtime_class_path() {
-    local jars IFS=:
-    read -ra jars <<<"$(<"$TARGET/classpath.runtime")"
-    echo "$TARGET/weir.jar:$TARGET/lib/upgraded-picocli.jar:${jars[*]/#*\//$TARGET/lib/}"
+    local jar jars path=$TARGET/weir.jar:$TARGET/lib/upgraded-picocli.jar
+    IFS=: read -ra jars <<<"$(<"$TARGET/classpath.runtime")"
+    for jar in "${jars[@]}"; do path+=:$TARGET/lib/${jar##*/}; done
+    echo "$path"
 }
 
 # Prints the paths of the libraries in the Maven repository, one per line.

@@ -103,6 +103,11 @@ public final class NativeFunction {
         return (int) invoke(arguments).value();
     }
 
+    /** Calls a function that returns a pointer, for which NULL is not an error. */
+    public MemorySegment pointer(Object... arguments) {
+        return (MemorySegment) invoke(arguments).value();
+    }
+
     public void run(Object... arguments) {
         invoke(arguments);
     }

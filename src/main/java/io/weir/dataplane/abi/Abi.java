@@ -9,8 +9,13 @@ public final class Abi {
     public static final int PORT_BITS = 4;
     public static final int PORTS_PER_WORD = Long.SIZE / PORT_BITS;
 
+    /** The BPF object that declares all shared types and maps. */
+    public static final String OBJECT = "weir_abi";
+
     /** The BTF of all shared structs, enums and maps. */
-    static final Btf TYPES = Btf.ofObject(ObjectFiles.read("weir_abi"));
+    static final Btf TYPES = Btf.ofObject(ObjectFiles.read(OBJECT));
+
+    private static final List<Btf.MapDeclaration> MAPS = TYPES.maps();
 
     /** The maps that exist only if SNI routes are used. They are declared in bpf/abi/hello_maps.h. */
     private static final List<String> SNI_MAPS = List.of(
@@ -24,9 +29,11 @@ public final class Abi {
 
     /** Returns the maps that every data path has. A map's pin has the same name as the map. */
     public static List<Btf.MapDeclaration> maps() {
-        return TYPES.maps().stream()
-                .filter(map -> !SNI_MAPS.contains(map.name()))
-                .toList();
+        return MAPS.stream().filter(map -> !SNI_MAPS.contains(map.name())).toList();
+    }
+
+    public static List<Btf.MapDeclaration> mapsWithSni() {
+        return MAPS;
     }
 
     /** Builds a key for the BPF map {@code local_macs}. {@code mac} holds the MAC address in little-endian order. */

@@ -1,6 +1,5 @@
 package io.weir.dataplane.abi;
 
-import io.weir.engine.DataplaneException;
 import io.weir.linux.bpf.Btf;
 import io.weir.model.Hashes;
 import java.util.HexFormat;
@@ -11,7 +10,7 @@ import java.util.stream.Collectors;
 
 /**
  * The ABI consists of the structs, enums and maps that Java shares with the BPF programs. This class describes the ABI
- * as text, hashes that text, and uses it to check that a BPF object matches this build.
+ * as text, and hashes that text.
  */
 public final class AbiCheck {
 
@@ -38,16 +37,6 @@ public final class AbiCheck {
                 .filter(type -> !type.getValue().equals(DESCRIPTIONS.get(type.getKey())))
                 .map(Map.Entry::getKey)
                 .toList();
-    }
-
-    public static void require(String object, Btf types) {
-        List<String> differences = differences(types);
-        if (!differences.isEmpty()) {
-            throw new DataplaneException(
-                    "the object " + object + " has a different ABI: rebuild it (differences: "
-                            + String.join(", ", differences) + ")",
-                    0);
-        }
     }
 
     /** Returns a hash of the structs, enums and maps, as 12 hex digits. It names the directory of pinned maps. */

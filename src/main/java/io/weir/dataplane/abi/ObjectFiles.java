@@ -1,9 +1,12 @@
 package io.weir.dataplane.abi;
 
 import io.weir.engine.DataplaneException;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.net.URL;
+import java.net.URLConnection;
 import java.util.List;
 import java.util.Map;
 
@@ -28,12 +31,18 @@ public record ObjectFiles(List<String> names, Map<String, byte[]> replacements) 
 
     public static byte[] read(String name) {
         String resource = "/bpf/" + name + ".bpf.o";
-        try (InputStream stream = ObjectFiles.class.getResourceAsStream(resource)) {
-            if (stream == null) {
-                throw new DataplaneException(
-                        "the BPF object " + resource + " is not on the class path: rebuild weir", 0);
+        URL url = ObjectFiles.class.getResource(resource);
+        if (url == null) {
+            throw new DataplaneException("the BPF object " + resource + " is not on the class path: rebuild weir", 0);
+        }
+        try {
+            URLConnection connection = url.openConnection();
+            try (InputStream stream = connection.getInputStream()) {
+                // readAllBytes() would collect a jar entry in small pieces, and so allocate and copy megabytes twice.
+                byte[] elf = new byte[connection.getContentLength()];
+                new DataInputStream(stream).readFully(elf);
+                return elf;
             }
-            return stream.readAllBytes();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

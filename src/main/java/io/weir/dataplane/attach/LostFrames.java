@@ -1,14 +1,11 @@
 package io.weir.dataplane.attach;
 
-import io.weir.dataplane.abi.AbiCheck;
-import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.maps.BpfMaps;
 import io.weir.linux.KernelException;
 import io.weir.linux.bpf.BpfLink;
 import io.weir.linux.bpf.BpfObject;
 import io.weir.linux.bpf.BpfProgram;
-import io.weir.linux.bpf.Btf;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
@@ -27,12 +24,8 @@ public final class LostFrames implements AutoCloseable {
     private final List<BpfLink> links = new ArrayList<>();
 
     public LostFrames(BpfMaps maps) {
-        byte[] elf = ObjectFiles.read(OBJECT);
-        Btf types = Btf.ofObject(elf);
-        AbiCheck.require(OBJECT, types);
-        try (BpfObject object = BpfObject.open(OBJECT, elf)) {
-            types.maps().forEach(declared -> object.map(declared.name()).reuse(maps.map(declared.name())));
-            object.globalVariables().reuse(maps.map(MapShape.SETTINGS));
+        try (BpfObject object = BpfObject.open(OBJECT, ObjectFiles.read(OBJECT))) {
+            maps.shareWith(object);
             object.load();
             attach(object, "weir_lost", "xdp_devmap_xmit");
             attach(object, "weir_refused", "xdp_redirect_err");

@@ -38,8 +38,9 @@ final class ReplicaOwners {
     }
 
     private Stream<Integer> usedIds() {
+        MemorySegment state = counts.get(0);
         return IntStream.range(1, FlowCommandAbi.SHADOW_OWNERS)
-                .filter(id -> count(id) > 0)
+                .filter(id -> FlowCommandAbi.ShadowState.OWNED.get(state, id) > 0)
                 .boxed();
     }
 

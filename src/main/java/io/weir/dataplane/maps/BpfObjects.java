@@ -1,7 +1,6 @@
 package io.weir.dataplane.maps;
 
-import io.weir.dataplane.abi.AbiCheck;
-import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.host.KernelRequirements;
@@ -16,7 +15,6 @@ import io.weir.linux.bpf.KernelTypes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -65,7 +63,6 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
     static final int TIMER_ATTEMPTS = 12;
 
     private final Map<String, BpfMap> maps = new ConcurrentHashMap<>();
-    private final Map<String, List<Btf.MapDeclaration>> declarations = new ConcurrentHashMap<>();
     private final Map<String, CompletableFuture<BpfProgram>> programs = new HashMap<>();
     private final Map<String, String> loadErrors = new HashMap<>();
     private final Object openLock = new Object();
@@ -82,15 +79,12 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
      * Creates the maps, and starts loading the programs in the background.
      *
      * @param existing maps to use instead of new ones; the caller closes them
-     * @throws io.weir.engine.DataplaneException if an object has a different ABI
      */
     public static BpfObjects startLoading(ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing) {
         BpfObjects objects = new BpfObjects(files, sizes);
         try {
             existing.forEach((name, map) -> objects.maps.put(name, map.duplicate()));
-            files.names().stream()
-                    .filter(object -> !object.equals(HELLO_OBJECT))
-                    .forEach(objects::createMaps);
+            objects.createMaps(Abi.maps());
             objects.requiredPrograms().forEach(objects::preload);
             return objects;
         } catch (RuntimeException e) {
@@ -181,7 +175,9 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
                     .filter(candidate -> programs(candidate).contains(name))
                     .findFirst()
                     .orElseThrow(() -> new IllegalArgumentException("there is no program " + name));
-            createMaps(object);
+            if (object.equals(HELLO_OBJECT)) {
+                createMaps(Abi.mapsWithSni());
+            }
             return CompletableFuture.supplyAsync(
                     () -> loadProgram(object, name),
                     Thread.ofPlatform().name("weir-verify").daemon()::start);
@@ -207,66 +203,50 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         };
     }
 
-    private void createMaps(String object) {
-        List<Btf.MapDeclaration> declared = declarations.computeIfAbsent(object, _ -> {
-            Btf types = Btf.ofObject(files.elf(object));
-            AbiCheck.require(object, types);
-            return types.maps();
-        });
-        List<String> missing = declared.stream()
+    /** Creates the missing maps. Their declarations come from the ABI object, which has no code and so opens quickly. */
+    private void createMaps(List<Btf.MapDeclaration> needed) {
+        List<String> missing = needed.stream()
                 .map(Btf.MapDeclaration::name)
                 .filter(name -> !maps.containsKey(name))
                 .toList();
-        if (!missing.isEmpty()) {
-            try (BpfObject loaded = load(object, Set.of())) {
-                missing.forEach(name -> maps.put(name, loaded.map(name).loaded()));
+        if (missing.isEmpty()) {
+            return;
+        }
+        try (BpfObject object = BpfObject.open(Abi.OBJECT, ObjectFiles.read(Abi.OBJECT))) {
+            for (ObjectMap map : object.declaredMaps()) {
+                map.autocreate(missing.contains(map.name()));
+                sizes.of(map.name()).ifPresent(map::maxEntries);
             }
+            object.load();
+            missing.forEach(name -> maps.put(name, object.map(name).loaded()));
         }
     }
 
-    private BpfProgram loadProgram(String object, String name) {
-        try (BpfObject loaded = load(object, Set.of(name))) {
-            return loaded.program(name).loaded();
-        }
-    }
-
-    private BpfObject load(String name, Set<String> toLoad) {
+    private BpfProgram loadProgram(String objectName, String name) {
         try {
-            return load(name, UnaryOperator.identity(), toLoad);
+            return loadProgram(objectName, name, UnaryOperator.identity());
         } catch (KernelException refused) {
-            if (refused.errno() != Errno.EINVAL || !name.equals(XDP_OBJECT)) {
+            if (refused.errno() != Errno.EINVAL || !objectName.equals(XDP_OBJECT)) {
                 throw refused;
             }
             // Kernels before 5.18 reject BPF_F_XDP_HAS_FRAGS (multi-buffer XDP), so retry without that flag.
-            return load(name, BpfObject::withoutFragments, toLoad);
+            return loadProgram(objectName, name, BpfObject::withoutFragments);
         }
     }
 
-    private BpfObject load(String name, UnaryOperator<byte[]> patch, Set<String> toLoad) {
-        BpfObject object;
-        // Open one file at a time, because each needs megabytes of heap.
-        synchronized (openLock) {
-            object = BpfObject.open(name, patch.apply(files.elf(name)), KernelTypes.FILE);
-        }
-        try {
-            for (Btf.MapDeclaration declared : Objects.requireNonNull(declarations.get(name))) {
-                ObjectMap map = object.map(declared.name());
-                BpfMap existing = maps.get(declared.name());
-                if (existing == null) {
-                    sizes.of(declared.name()).ifPresent(map::maxEntries);
-                } else {
-                    map.reuse(existing);
-                }
-            }
-            if (!toLoad.isEmpty()) {
-                object.globalVariables().reuse(map(MapShape.SETTINGS)); // see settings_value in config_maps.h
-            }
-            programs(name).forEach(program -> object.program(program).autoload(toLoad.contains(program)));
+    private BpfProgram loadProgram(String objectName, String name, UnaryOperator<byte[]> patch) {
+        try (BpfObject object = open(objectName, patch)) {
+            shareWith(object);
+            programs(objectName).forEach(program -> object.program(program).autoload(program.equals(name)));
             object.load();
-            return object;
-        } catch (RuntimeException | Error e) {
-            object.close();
-            throw e;
+            return object.program(name).loaded();
+        }
+    }
+
+    /** Opens one file at a time, because each needs megabytes of heap. */
+    private BpfObject open(String name, UnaryOperator<byte[]> patch) {
+        synchronized (openLock) {
+            return BpfObject.open(name, patch.apply(files.elf(name)), KernelTypes.FILE);
         }
     }
 

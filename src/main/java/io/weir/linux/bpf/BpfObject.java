@@ -13,7 +13,9 @@ import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -41,6 +43,9 @@ public final class BpfObject implements AutoCloseable {
     private static final NativeFunction CLOSE = NativeFunction.libbpfInt("bpf_object__close", ADDRESS);
     private static final NativeFunction FIND_MAP =
             NativeFunction.libbpfPointer("bpf_object__find_map_by_name", ADDRESS, ADDRESS);
+    private static final NativeFunction NEXT_MAP =
+            NativeFunction.libbpfPointer("bpf_object__next_map", ADDRESS, ADDRESS);
+    private static final NativeFunction MAP_NAME = NativeFunction.libbpfPointer("bpf_map__name", ADDRESS);
     private static final NativeFunction FIND_PROGRAM =
             NativeFunction.libbpfPointer("bpf_object__find_program_by_name", ADDRESS, ADDRESS);
 
@@ -99,6 +104,22 @@ public final class BpfObject implements AutoCloseable {
         return new ObjectMap(mapName, find(FIND_MAP, "map", mapName));
     }
 
+    /** Returns the maps that the source code declares. libbpf's own maps, such as ".bss", have a dot in their names. */
+    @SuppressWarnings("restricted") // a C string has no known length
+    public List<ObjectMap> declaredMaps() {
+        List<ObjectMap> maps = new ArrayList<>();
+        MemorySegment map = NEXT_MAP.pointer(object, MemorySegment.NULL);
+        while (map.address() != 0) {
+            String mapName =
+                    MAP_NAME.pointer(map).reinterpret(Integer.MAX_VALUE).getString(0);
+            if (!mapName.contains(".")) {
+                maps.add(new ObjectMap(mapName, map));
+            }
+            map = NEXT_MAP.pointer(object, map);
+        }
+        return maps;
+    }
+
     /** Returns the map in which libbpf stores the global variables that have no initial value. */
     public ObjectMap globalVariables() {
         return map(".bss");
@@ -140,11 +161,17 @@ public final class BpfObject implements AutoCloseable {
 
         private static final NativeFunction SET_MAX_ENTRIES =
                 NativeFunction.libbpfInt("bpf_map__set_max_entries", ADDRESS, JAVA_INT);
+        private static final NativeFunction SET_AUTOCREATE =
+                NativeFunction.libbpfInt("bpf_map__set_autocreate", ADDRESS, JAVA_BOOLEAN);
         private static final NativeFunction REUSE = NativeFunction.libbpfInt("bpf_map__reuse_fd", ADDRESS, JAVA_INT);
         private static final NativeFunction DESCRIPTOR = NativeFunction.libbpfInt("bpf_map__fd", ADDRESS);
 
         public void maxEntries(int entries) {
             SET_MAX_ENTRIES.check("setting the size of map " + name, map, entries);
+        }
+
+        public void autocreate(boolean enabled) {
+            SET_AUTOCREATE.check("setting autocreate of map " + name, map, enabled);
         }
 
         public void reuse(BpfMap existing) {

@@ -181,6 +181,14 @@ class AbiCheckTest {
     }
 
     @Test
+    void every_bundled_bpf_object_has_the_same_abi() {
+        assertThat(Stream.concat(ObjectFiles.NAMES.stream(), Stream.of("weir_lost")))
+                .allSatisfy(name -> assertThat(AbiCheck.differences(Btf.ofObject(ObjectFiles.read(name))))
+                        .as(name)
+                        .isEmpty());
+    }
+
+    @Test
     void a_bpf_object_built_from_unchanged_headers_passes_the_abi_check() {
         assertThat(differences(source("weir_abi.bpf.c"))).isEmpty();
     }
