@@ -13,6 +13,8 @@ import io.weir.failover.Rack;
 import io.weir.failover.RoutedCluster;
 import io.weir.testing.LabTest;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -51,11 +53,12 @@ class BgpTest extends BgpNodeFailureCases {
         pair = cluster;
         try (CheckingClient client = openConnections(cluster, CONNECTIONS, ONE, TWO)) {
             assertThat(serverSockets(cluster)).contains("10.9.0.1", "10.9.0.2", "2001:db8:9::1", "2001:db8:9::2");
-            assertThat(cluster.weir(ONE, "status"))
-                    .containsPattern("10.9.0.1/32 +yes")
-                    .containsPattern("2001:db8:9::/64 +yes")
-                    .containsPattern("router1 +192.0.2.1 +established +1")
-                    .containsPattern("router3 +10.0.0.254 +established +2");
+            awaitStatus(
+                    cluster,
+                    "10.9.0.1/32 +yes",
+                    "2001:db8:9::/64 +yes",
+                    "router1 +192.0.2.1 +established +1",
+                    "router3 +10.0.0.254 +established +2");
             assertThat(cluster.api(ONE, "GET", "explain?client=192.0.2.200&vip=%s:%d".formatted(Rack.VIP, Rack.PORT)))
                     .contains("10.9.0.1 lies in :source-networks");
 
@@ -85,6 +88,22 @@ class BgpTest extends BgpNodeFailureCases {
             closePair(); // do not let the next test reuse the nodes of a failed test
             throw failed;
         }
+    }
+
+    /**
+     * Waits until {@code weir status} on the first node contains all the patterns. The node polls BIRD, so its status
+     * can lag behind the router's routes.
+     */
+    private static void awaitStatus(RoutedCluster cluster, String... patterns) {
+        Await.present(
+                () -> "the status contains " + String.join(", ", patterns) + ":\n" + cluster.weir(ONE, "status"),
+                Await.DEFAULT_TIMEOUT,
+                () -> Optional.of(cluster.weir(ONE, "status")).filter(status -> containsAll(status, patterns)));
+    }
+
+    private static boolean containsAll(String text, String... patterns) {
+        return Stream.of(patterns)
+                .allMatch(pattern -> Pattern.compile(pattern).matcher(text).find());
     }
 
     /**
@@ -124,9 +143,11 @@ class BgpTest extends BgpNodeFailureCases {
     void a_node_withdraws_bgp_routes_when_on_standby_or_without_healthy_targets() throws Exception {
         try (RoutedCluster cluster = pairInDirectReturn();
                 CheckingClient client = openConnections(cluster, CONNECTIONS, ONE, TWO)) {
-            assertThat(cluster.weir(ONE, "status"))
-                    .containsPattern("192.0.2.10 +yes")
-                    .containsPattern("router2 +2001:db8::1 +established +1");
+            awaitStatus(
+                    cluster,
+                    "192.0.2.10 +yes",
+                    "router1 +192.0.2.1 +established +1",
+                    "router2 +2001:db8::1 +established +1");
             assertThat(cluster.metrics(ONE))
                     .contains(
                             "lb_vip_announced{vip=\"192.0.2.10\"} 1",
@@ -148,6 +169,9 @@ class BgpTest extends BgpNodeFailureCases {
             cluster.start(TWO);
             assertThatThrownBy(() -> cluster.weir(ONE, "standby"))
                     .hasMessageContaining("no other node can take the VIPs");
+            Await.until(
+                    "lb-2 has published its first BGP status",
+                    () -> cluster.metrics(TWO).stream().anyMatch(line -> line.startsWith("lb_vip_announced{")));
             assertThat(cluster.metrics(TWO))
                     .contains("lb_outages{kind=\"standby\"} 1", "lb_vip_announced{vip=\"192.0.2.10\"} 0");
             cluster.awaitRoutes(ONE);
@@ -160,11 +184,12 @@ class BgpTest extends BgpNodeFailureCases {
                     () -> !cluster.rack()
                             .in(Rack.ROUTER, "ip route show " + Rack.VIP)
                             .contains(".251"));
-            assertThat(cluster.weir(ONE, "status"))
-                    .containsPattern("192.0.2.10 +no +web has no healthy target")
-                    .containsPattern("2001:db8::10 +yes");
+            awaitStatus(cluster, "192.0.2.10 +no +web has no healthy target", "2001:db8::10 +yes");
             cluster.stopBird(ONE);
             cluster.awaitRoutes(TWO);
+            Await.until(
+                    "lb-1 has noticed that BIRD is stopped",
+                    () -> cluster.metrics(ONE).stream().noneMatch(line -> line.startsWith("lb_bgp_session_up{")));
             assertThat(cluster.api(TWO, "POST", "standby")).contains("no other node can take the VIPs");
             assertThatThrownBy(() -> cluster.doctor(ONE)).hasMessageContaining("BIRD does not answer");
             assertAllSurvive(client, CONNECTIONS);
