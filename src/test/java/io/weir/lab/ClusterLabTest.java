@@ -288,12 +288,16 @@ class ClusterLabTest {
     void a_node_takes_over_a_replicated_connection_when_the_owning_host_dies() throws Exception {
         try (EchoClient connection = EchoClient.tcp(client, VIP, 80)) {
             assertThat(connection.request()).isEqualTo("web1");
-            Await.until("lb-2 has the replica", () -> replicaCount(2) == 1);
+            String explain = "explain?client=192.0.2.10:" + connection.local().getPort() + "&vip=" + VIP + ":80";
+            // The counts alone could refer to a closed connection of an earlier test.
+            Await.until(
+                    "lb-2 has the replica of this connection",
+                    () -> get(2, explain).path("steps").toString().contains("this node has a replica"));
+            Await.until("lb-2 has no other replica", () -> replicaCount(2) == 1);
             Await.until(
                     "lb-1 reports one own flow",
                     () -> get(1, "cluster/status").at("/sync/own").asInt() == 1);
-            JsonNode explanation =
-                    get(2, "explain?client=192.0.2.10:" + connection.local().getPort() + "&vip=" + VIP + ":80");
+            JsonNode explanation = get(2, explain);
             assertThat(explanation.path("steps").toString()).contains("lb-1 carries it, and this node has a replica");
             assertThat(explanation.path("target").asText()).isEqualTo(SERVER + ":8080");
 
