@@ -118,6 +118,10 @@ abstract class DashboardCases {
             browser.click("#events summary");
             browser.click("#path summary");
             assertThat(browser.text("#target-table")).contains(": connection refused", "took over from unhealthy");
+            browser.await(
+                    "the event is listed",
+                    "document.querySelector('#event-list').innerText.includes(arguments[0])",
+                    "target unhealthy " + control.target(2));
             assertThat(browser.text("#event-list"))
                     .contains(
                             "drain started " + drained,

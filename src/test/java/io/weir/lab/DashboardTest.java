@@ -132,6 +132,7 @@ class DashboardTest {
                 .contains("Unhealthy", "from 70", ": connection refused");
         assertThat(browser.run("return " + row("10.0.0.2") + ".innerText").asText())
                 .contains("Not checked", "100", "from 30", "took over from unhealthy targets");
+        browser.await("the event is listed", "document.querySelector('#event-list').innerText.includes('unhealthy')");
         assertThat(browser.text("#event-list")).contains("target unhealthy", "10.0.0.1:8080 in web");
         assertThat(browser.text("#verdict-table")).contains("no_target", "dropped");
         assertThat(browser.consoleErrors()).isEmpty();
