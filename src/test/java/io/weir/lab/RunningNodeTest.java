@@ -137,6 +137,13 @@ class RunningNodeTest {
         void switchMode(XdpMode mode) {
             weir.reconfigure(config(":xdp-mode :" + mode.name().toLowerCase(Locale.ROOT)));
         }
+
+        @Override
+        boolean reportsRenamedInterface() {
+            return site.balancer()
+                    .run("curl -sSf --noproxy '*' -H 'X-API-Key: correct-horse' 127.0.0.1:9000/api/v1/interfaces")
+                    .contains("the interface was renamed");
+        }
     }
 
     /** Stops the node while it is the VRRP master, and removes its data path. */

@@ -34,6 +34,9 @@ abstract class SharedHostCases {
     /** Reloads the node with this attach mode. */
     abstract void switchMode(XdpMode mode);
 
+    /** Whether the admin API reports that a configured interface was renamed. */
+    abstract boolean reportsRenamedInterface();
+
     /** Also checks that Weir does not remove another tool's XDP program. */
     @Test
     void two_nodes_on_one_host_run_independently() throws Exception {
@@ -101,7 +104,10 @@ abstract class SharedHostCases {
         site.balancer().ip("link set front name away");
         Await.until(
                 "front is released in " + mode, () -> weir.attachMode("front").isEmpty());
+        // attachMode() follows the kernel. The node learns of a rename later, and a reload uses the view of the node.
+        Await.until("the node has seen the rename", this::reportsRenamedInterface);
         site.balancer().ip("link set away name front");
+        Await.until("the node has seen the restored name", () -> !reportsRenamedInterface());
         Await.until(
                 "front is attached again in " + mode,
                 () -> weir.attachMode("front").equalsIgnoreCase(mode.name()));
