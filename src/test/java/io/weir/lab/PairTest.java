@@ -97,6 +97,10 @@ class PairTest {
     @Order(2)
     void killing_and_restarting_the_JVM_loses_no_packet_and_moves_no_VIP() {
         openConnections();
+        // The next test fails over these connections, possibly before the restarted node has rejoined its peer.
+        WeirBalancer backup = weir(Place.TWO);
+        Await.until(
+                "the backup has all connections", () -> backup.replicaCount() >= CONNECTIONS && backup.synchronize());
         long lostBefore = Retransmissions.countNonSpurious(drill.rack());
         drill.client().startMeasurement();
         kill(drill.node(Place.ONE).balancer().pids());
@@ -126,7 +130,7 @@ class PairTest {
                 "the second node reports the master role",
                 () -> weir(Place.TWO).metrics().contains("lb_vip_role{instance=\"clients\",role=\"master\"} 1"));
         assertThat(apiGet("status")).contains("{\"instance\":\"clients\",\"role\":\"master\",");
-        assertThat(apiGet("events/recent")).contains("\"vip-master\"");
+        Await.until("the event is recorded", () -> apiGet("events/recent").contains("\"vip-master\""));
         drill.recover();
         Measurements.report(
                 "kill -9 of keepalived and the JVM: VIPs on the other node after %.0f ms", result.movedMillis());
@@ -220,10 +224,12 @@ class PairTest {
                         .allMatch(role -> drill.rack().in(role, "ss -Htn").isBlank()));
     }
 
+    /** Waits for both VRRP instances, because a node is out of service while either is in the FAULT state. */
     private static void awaitBackup(Place place) {
-        Await.until(
-                place.role() + " is the backup",
-                () -> weir(place).metrics().contains("lb_vip_role{instance=\"clients\",role=\"backup\"} 1"));
+        List<String> roles = List.of(
+                "lb_vip_role{instance=\"clients\",role=\"backup\"} 1",
+                "lb_vip_role{instance=\"backends\",role=\"backup\"} 1");
+        Await.until(place.role() + " is the backup", () -> weir(place).metrics().containsAll(roles));
     }
 
     private static String measureReroute(String description, Runnable reroute) {
