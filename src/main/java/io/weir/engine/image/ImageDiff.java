@@ -73,12 +73,8 @@ public final class ImageDiff {
         if (!installed.parameters().equals(image.parameters())) {
             writes.add(new Write.PutParameters(image.parameters()));
         }
-        emit(changed(installed.targets(), image.targets()), Comparator.naturalOrder(), Write.PutTarget::new);
-        emit(changed(installed.slots(), image.slots()), SLICE_ORDER, Write.PutSlots::new);
-        emit(changed(installed.groups(), image.groups()), GROUP_ORDER, Write.PutGroup::new);
-        // Clear a group's obsolete Maglev tables before a new listener or route uses the group. Otherwise connections
-        // could reach old targets.
-        clearGroups(key -> newlyReferencedGroups.contains(key.group()));
+        // Ports precede targets. A peer's flow is forwarded as soon as its target exists, and the reply is recognized
+        // only if the target's port is flagged.
         // Only add port flags here (see PortBits). Obsolete flags are cleared later, in removals().
         new TreeMap<>(SharedMap.mayDiffer(image.ports(), installed.ports())).forEach((port, bits) -> {
             int before = installed.ports().getOrDefault(port, 0);
@@ -86,6 +82,12 @@ public final class ImageDiff {
                 writes.add(new Write.PutPort(port, before | bits));
             }
         });
+        emit(changed(installed.targets(), image.targets()), Comparator.naturalOrder(), Write.PutTarget::new);
+        emit(changed(installed.slots(), image.slots()), SLICE_ORDER, Write.PutSlots::new);
+        emit(changed(installed.groups(), image.groups()), GROUP_ORDER, Write.PutGroup::new);
+        // Clear a group's obsolete Maglev tables before a new listener or route uses the group. Otherwise connections
+        // could reach old targets.
+        clearGroups(key -> newlyReferencedGroups.contains(key.group()));
         emit(newRoutes, ROUTE_PRECEDENCE.thenComparing(ImageDiff::compareEqualRanks), Write.PutRoute::new);
         emit(newServices, SERVICE_PRECEDENCE.thenComparing(SERVICE_ORDER), Write.PutService::new);
         emit(changed(installed.hooks(), image.hooks()), Comparator.naturalOrder(), Write.Attach::new);
