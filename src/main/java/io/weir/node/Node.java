@@ -204,7 +204,7 @@ public final class Node implements AutoCloseable {
 
         // 4. Resolve the host names, restore the state of the previous process, and apply the configuration.
         dataplane.awaitPrograms();
-        EngineOperations local = new EngineOperations(engine, probes, stateStore::flush);
+        EngineOperations local = new EngineOperations(engine, probes, stateStore::flush, network::awaitInterfaces);
         local.allowUnresolved(optionalHosts);
         probes.start(desired, optionalHosts);
         stateStore.restore(desired, inherited, probes::resolve);

@@ -182,7 +182,7 @@ class RevisionsTest {
         Files.writeString(list, "198.51.100.1\n198.51.100.2\n");
         assertThat(api(1, "reload", "{}")).contains("proxies[web].deny.checksum");
         assertThat(checksum(2)).isEqualTo(checksum(1)).isNotEqualTo(originalChecksum);
-        assertThat(api(2, "revisions", "")).contains("blocked.txt has 2 prefixes");
+        Await.until("lb-2 lists the revision", () -> api(2, "revisions", "").contains("blocked.txt has 2 prefixes"));
         assertThat(api(2, "revisions/current", ""))
                 .containsOnlyOnce(";; weir-list 1 ")
                 .contains("\"lists\":\";; weir-list 1 ");

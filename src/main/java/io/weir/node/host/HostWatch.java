@@ -8,13 +8,17 @@ import io.weir.engine.loop.Engine;
 import io.weir.linux.net.NetworkChanges;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
+import io.weir.model.Interrupts;
 import io.weir.model.IpAddress;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,6 +42,9 @@ public final class HostWatch implements AutoCloseable {
 
     /** Network changes come in bursts, so all changes within this many milliseconds are handled together. */
     private static final int DEBOUNCE_MS = 100;
+
+    /** How long a configuration change waits for the engine to learn of a new interface. */
+    private static final Duration NEW_INTERFACE_TIMEOUT = Duration.ofSeconds(3);
 
     private final Engine engine;
     private final HostView host;
@@ -88,6 +95,29 @@ public final class HostWatch implements AutoCloseable {
 
     public HostWatch onRouteChange(Runnable task) {
         return watch("routes", Duration.ofMillis(500), routeChanges, task);
+    }
+
+    /**
+     * Waits until the engine knows those of the named interfaces that exist. Reports reach the engine with a delay, so it
+     * could otherwise refuse a listener on an interface that a script has just created.
+     */
+    public void awaitInterfaces(Stream<String> names) {
+        Set<String> unknown = names.filter(name -> !isKnown(name)).collect(Collectors.toCollection(HashSet::new));
+        if (unknown.isEmpty()) {
+            return;
+        }
+        unknown.retainAll(host.interfaces().keySet());
+        long deadline = System.nanoTime() + NEW_INTERFACE_TIMEOUT.toNanos();
+        Interrupts.await(() -> {
+            Snapshot seen = engine.snapshot();
+            while (!unknown.stream().allMatch(this::isKnown) && !engine.isClosed() && System.nanoTime() < deadline) {
+                seen = engine.awaitAfter(seen.generation(), Duration.ofMillis(DEBOUNCE_MS));
+            }
+        });
+    }
+
+    private boolean isKnown(String interfaceName) {
+        return engine.state().links().orElse(Map.of()).containsKey(interfaceName);
     }
 
     private HostWatch watch(String name, Duration pause, NetworkChanges events, Runnable task) {

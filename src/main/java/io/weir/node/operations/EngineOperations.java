@@ -42,6 +42,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -51,20 +52,27 @@ public class EngineOperations implements Operations {
     private final Engine engine;
     private final Probes probes;
     private final Commands commands;
+    private final Consumer<Stream<String>> awaitInterfaces;
 
     public EngineOperations(Engine engine, Probes probes, Runnable store) {
+        this(engine, probes, store, _ -> {});
+    }
+
+    /** @param awaitInterfaces waits until the engine knows those of the named interfaces that exist */
+    public EngineOperations(Engine engine, Probes probes, Runnable store, Consumer<Stream<String>> awaitInterfaces) {
+        this.awaitInterfaces = awaitInterfaces;
         this.engine = engine;
         this.probes = probes;
         this.commands = new Commands(engine, store);
     }
 
     protected EngineOperations(EngineOperations other) {
-        this(other.engine, other.probes, other.commands.store());
+        this(other.engine, other.probes, other.commands.store(), other.awaitInterfaces);
     }
 
     /** A dry run of {@link #replace}: returns the resulting configuration, or throws RefusedException. */
     public Desired dryRun(Desired desired) {
-        return simulate(resolve(names(desired)), new Event.Replace(desired));
+        return simulate(resolve(names(desired)), replacement(desired));
     }
 
     /** Changes one weight atomically, so that a concurrent change of the same group is not lost. */
@@ -78,7 +86,12 @@ public class EngineOperations implements Operations {
     }
 
     public Desired dryRunWithoutDns(Desired desired) {
-        return simulate(withoutAddresses(names(desired).collect(Collectors.toSet())), new Event.Replace(desired));
+        return simulate(withoutAddresses(names(desired).collect(Collectors.toSet())), replacement(desired));
+    }
+
+    private Event.Replace replacement(Desired desired) {
+        awaitInterfaces.accept(desired.proxies().stream().flatMap(proxy -> proxy.listen().interfaces().stream()));
+        return new Event.Replace(desired);
     }
 
     private Event.NamesResolved withoutAddresses(Set<String> hosts) {
@@ -116,7 +129,7 @@ public class EngineOperations implements Operations {
     @Override
     public void replace(Desired desired) {
         resolve(names(desired));
-        commands.execute(new Event.Replace(desired));
+        commands.execute(replacement(desired));
     }
 
     @Override
@@ -221,11 +234,13 @@ public class EngineOperations implements Operations {
         return new Interfaces() {
             @Override
             public void attach(List<String> names) {
+                awaitInterfaces.accept(names.stream());
                 commands.executeAndStore(new Event.SetAttached(names, true));
             }
 
             @Override
             public void detach(List<String> names) {
+                awaitInterfaces.accept(names.stream());
                 commands.executeAndStore(new Event.SetAttached(names, false));
             }
 

@@ -3,6 +3,7 @@ package io.weir.node.host;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.config.Flags;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.TargetCounters;
@@ -10,8 +11,11 @@ import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
 import io.weir.linux.NetworkNamespace;
 import io.weir.model.Cidr;
+import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import io.weir.node.operations.EngineOperations;
+import io.weir.node.operations.IdleProbes;
 import io.weir.testing.LabTest;
 import io.weir.testing.MemoryDataplane;
 import io.weir.testing.Namespaces;
@@ -116,6 +120,31 @@ class HostWatchTest {
     }
 
     @Test
+    void a_listener_is_accepted_on_an_interface_that_was_just_created() throws Exception {
+        try (HostWatch watch = startWatch(new HostView())) {
+            EngineOperations operations =
+                    new EngineOperations(engine, (IdleProbes) _ -> List.of(), () -> {}, watch::awaitInterfaces);
+            operations.apply(listeningOn("front"));
+            // Each interface is created during the pause that follows the report of the previous one.
+            for (String name : List.of("new0", "new1", "new2")) {
+                namespaces.run("lb", "ip link add " + name + " type veth");
+                NetworkNamespace.run(namespaces.path("lb"), () -> {
+                    operations.replace(listeningOn(name));
+                    return null;
+                });
+                assertThat(engine.state().proxies().getFirst().listen().interfaces())
+                        .containsExactly(name);
+            }
+            assertThatThrownBy(() -> operations.replace(listeningOn("typo")))
+                    .hasMessageContaining("there is no interface of this name");
+        }
+    }
+
+    private static Desired listeningOn(String interfaceName) {
+        return Flags.desired(List.of(interfaceName), 80, TARGET.toString());
+    }
+
+    @Test
     void a_failed_read_of_the_network_interfaces_is_retried_automatically() throws Exception {
         try (HostWatch _ = startWatch()) {
             view.failures.set(2);
@@ -156,8 +185,12 @@ class HostWatchTest {
     }
 
     private HostWatch startWatch() throws Exception {
+        return startWatch(view);
+    }
+
+    private HostWatch startWatch(HostView host) throws Exception {
         return NetworkNamespace.run(
-                namespaces.path("lb"), () -> new HostWatch(engine, view, _ -> {}).start(Set.of(TARGET)));
+                namespaces.path("lb"), () -> new HostWatch(engine, host, _ -> {}).start(Set.of(TARGET)));
     }
 
     private static void await(BooleanSupplier condition) {
