@@ -45,7 +45,7 @@ static __always_inline bool is_unrelated_reply(hook_context *context, struct pac
 	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;
-	return !mode_translates_source(flow) && is_direct_reply_after_deletion(context, packet);
+	return !mode_translates_source(flow) && is_known_direct_reply(context, packet);
 }
 
 /*

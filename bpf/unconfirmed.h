@@ -63,13 +63,24 @@ static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 
 /*
  * Whether this packet may be a reply for a flow that an upgrade has not yet copied to the new flow table. Such a reply
- * must not reach the kernel, which has no socket for it and would answer with an RST.
+ * must be dropped. Without translation it matches no socket, so this host (in full NAT) or the client (in NAT) would
+ * answer with an RST.
  */
-static __always_inline bool may_await_upgrade(const struct packet *packet, const struct settings *settings)
+static __always_inline bool may_await_upgrade(hook_context *context, struct scratch *scratch,
+					      const struct settings *settings)
 {
-	return is_expiry_paused(settings, jiffies()) && may_be_for_source(settings, &packet->key) &&
-	       is_source_port(bpf_ntohs(packet->key.destination_port), settings) && !to_listener_port(&packet->key) &&
-	       is_target_host(packet->family, packet->key.source);
+	struct packet *packet = &scratch->packet;
+	const struct flow_key *key = &packet->key;
+
+	if (!is_expiry_paused(settings, jiffies()))
+		return false;
+	if (may_be_for_source(settings, key) && is_source_port(bpf_ntohs(key->destination_port), settings) &&
+	    !to_listener_port(key) && is_target_host(packet->family, key->source))
+		return true;
+	/* Drop a NAT reply only at egress. That program is replaced last, so until then it knows the old flows. */
+	return hook_is_egress(packet) && !is_udp(packet) && !(packet->flags & PACKET_LATER_FRAGMENT) &&
+	       !(packet->tcp_flags & TCP_RST) && is_target(packet->family, key->source, key->source_port) &&
+	       !is_known_direct_reply(context, packet);
 }
 
 __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratch *scratch)
@@ -96,7 +107,7 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 		return STEP_TRACK_DELETED;
 	if (record_read_per_datagram(entry, DIRECTION_REPLY))
 		return STEP_TRACK_UNCONFIRMED_REPLY;
-	if (may_await_upgrade(&scratch->packet, settings))
+	if (may_await_upgrade(context, scratch, settings))
 		return refuse(scratch, REASON_FLOW_PENDING);
 	return scratch->may_be_request ? STEP_FIND_UNCONFIRMED_REQUEST : refuse(scratch, REASON_NOT_SERVICE);
 }

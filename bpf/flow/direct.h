@@ -33,15 +33,15 @@
 #include "flow/state.h"
 #include "select/listener.h"
 
-static __always_inline bool is_to_target(const struct packet *packet)
+static __always_inline bool is_target(__u8 family, const __be32 *address, __be16 port)
 {
-	struct target_key key = { .port = packet->key.destination_port, .family = packet->family };
+	struct target_key key = { .port = port, .family = family };
 
-	__builtin_memcpy(key.address, packet->key.destination, sizeof(key.address));
+	__builtin_memcpy(key.address, address, sizeof(key.address));
 	if (bpf_map_lookup_elem(&target_indices, &key))
 		return true;
 	key.port = 0;
-	return may_be_in_range(packet->key.destination_port) && bpf_map_lookup_elem(&target_indices, &key);
+	return may_be_in_range(port) && bpf_map_lookup_elem(&target_indices, &key);
 }
 
 /*
@@ -82,7 +82,7 @@ __noinline int direct_note(hook_context *context, struct scratch *scratch)
 	first.seen = jiffies();
 	first.syn_acknowledgment = bpf_ntohl(tcp->seq) + 1;
 	first.is_closing = packet->tcp_flags & TCP_FIN;
-	if (!is_to_target(packet))
+	if (!is_target(packet->family, packet->key.destination, packet->key.destination_port))
 		return 0;
 	key_reverse(&key, &packet->key);
 	known = bpf_map_lookup_elem(&direct_connections, &key);
@@ -160,13 +160,10 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 }
 
 /*
- * Called when a target's packet matches a deleted flow. Returns true if the packet really belongs to a connection that
- * the client made directly to the target, bypassing the VIP.
- *
- * is_direct_reply() cannot be used here, because it assumes that a packet with data is from a direct connection. That
- * is wrong for a deleted flow, on which the target may still be sending data.
+ * Like is_direct_reply(), but does not assume that a packet with data is from a direct connection. Use this if the
+ * packet's connection through the VIP may be past its handshake, as that of a deleted flow is.
  */
-__noinline bool is_direct_reply_after_deletion(hook_context *context, struct packet *packet)
+__noinline bool is_known_direct_reply(hook_context *context, struct packet *packet)
 {
 	const struct tcphdr *tcp = packet ? tcp_header(context, packet) : NULL;
 

@@ -170,6 +170,14 @@ final class TrafficLab {
             assertThat(client.getInputStream().read()).isEqualTo(value + 100);
         }
 
+        void sendToClient(int value) throws IOException {
+            server.getOutputStream().write(value);
+        }
+
+        int receiveAtClient() throws IOException {
+            return client.getInputStream().read();
+        }
+
         int clientPort() {
             return client.getLocalPort();
         }

@@ -42,6 +42,22 @@ final class DirectConnectionRows {
                             script.handshake();
                         })
                         .atAllHooks(),
+                Row.of("an unknown TCP reply does not leave untranslated while an upgrade copies flows", script -> {
+                            Packet reply = script.tcp(TARGET, CLIENT, ACK);
+                            ExpiryTimer.pauseExpiry(script, 30);
+                            script.fromTarget(reply).dropped(Reason.FLOW_PENDING);
+                            ExpiryTimer.pauseExpiry(script, -1);
+                            script.fromTarget(reply).passed(Reason.NOT_SERVICE);
+                        })
+                        .at(Hook.EGRESS)
+                        .counting(Reason.FLOW_PENDING, Reason.NOT_SERVICE),
+                Row.of("a direct connection keeps working while an upgrade copies flows", script -> {
+                            ExpiryTimer.pauseExpiry(script, 30);
+                            sendDirect(script, emptySegment(script, CLIENT, TARGET, ACK));
+                            script.fromTarget(script.tcp(TARGET, CLIENT, ACK)).passed(Reason.NOT_SERVICE);
+                        })
+                        .atAllHooks()
+                        .counting(Reason.NOT_SERVICE),
                 Row.of("a resent SYN keeps its target in TIME-WAIT if the client's RST is lost", script -> {
                     Packet syn = sendSynToVip(script);
                     script.sendReply(emptySegment(script, TARGET, CLIENT, ACK));

@@ -58,7 +58,7 @@ import java.util.stream.Stream;
  *
  * <p>Until COMPLETED, the new programs do not know the flows that began after the first copy. A listener with a
  * VIP still forwards their TCP packets if the hash alone selects the target. With round robin, for example, it drops
- * the packets, and the clients retransmit them.
+ * the packets, and the clients retransmit them. The targets' TCP packets are dropped until the flow is known.
  */
 public final class Takeover implements AutoCloseable {
 
