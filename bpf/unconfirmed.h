@@ -164,8 +164,12 @@ static __always_inline enum step pick_up(hook_context *context, struct scratch *
 		return STEP_FIND_CONFIRMED;
 	if (find_deleted(context, scratch))
 		return STEP_TRACK_DELETED;
-	if (!(service->flags & SERVICE_HAS_VIP))
-		return refuse(scratch, REASON_NO_FLOW);
+	if (!(service->flags & SERVICE_HAS_VIP)) {
+		/* The kernel would reset a connection whose flow an upgrade has yet to copy. */
+		bool must_wait = is_expiry_paused(settings, jiffies()) && !has_local_socket(context, &scratch->packet);
+
+		return refuse(scratch, must_wait ? REASON_FLOW_PENDING : REASON_NO_FLOW);
+	}
 	/*
 	 * An upgrade may be about to copy this connection's flow. Unless the hash alone selects the target, a guess
 	 * could reach the wrong server, which would reset the connection.

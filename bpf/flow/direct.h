@@ -100,7 +100,7 @@ __noinline int direct_note(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Whether a target's packet is addressed to a socket on this host. The map "direct_connections" cannot answer this,
+ * Whether a TCP packet is addressed to a socket on this host. The map "direct_connections" cannot answer this,
  * because it does not record connections that this host opens.
  */
 static __always_inline bool is_for_own_socket(hook_context *context, const struct packet *packet, struct flow_key *copy)
@@ -122,6 +122,16 @@ static __always_inline bool is_for_own_socket(hook_context *context, const struc
 	bpf_sk_release(socket);
 	return packet->tcp_flags & TCP_SYN ? state == BPF_TCP_SYN_SENT :
 					     state != BPF_TCP_LISTEN && state != BPF_TCP_TIME_WAIT;
+}
+
+__noinline bool has_local_socket(hook_context *context, struct packet *packet)
+{
+	struct flow_key key;
+
+	if (!packet)
+		return false;
+	key = packet->key;
+	return is_for_own_socket(context, packet, &key);
 }
 
 /*

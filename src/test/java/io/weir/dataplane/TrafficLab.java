@@ -19,6 +19,7 @@ import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.Namespaces;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -150,6 +151,11 @@ final class TrafficLab {
         private final Socket server;
 
         Connection(ServerSocket listener, String vip) throws Exception {
+            this(listener, vip, Optional.empty());
+        }
+
+        /** @param source the address that the server must see; by default, the client's */
+        Connection(ServerSocket listener, String vip, Optional<String> source) throws Exception {
             listener.setSoTimeout(10_000);
             this.client = inNamespace("client", () -> {
                 Socket socket = new Socket();
@@ -159,7 +165,8 @@ final class TrafficLab {
             this.server = listener.accept();
             client.setSoTimeout(10_000);
             server.setSoTimeout(10_000);
-            assertThat(server.getInetAddress()).isEqualTo(client.getLocalAddress());
+            assertThat(server.getInetAddress())
+                    .isEqualTo(source.map(InetAddress::ofLiteral).orElse(client.getLocalAddress()));
         }
 
         /** Sends one byte in each direction. */
@@ -168,6 +175,14 @@ final class TrafficLab {
             assertThat(server.getInputStream().read()).isEqualTo(value);
             server.getOutputStream().write(value + 100);
             assertThat(client.getInputStream().read()).isEqualTo(value + 100);
+        }
+
+        void sendToServer(int value) throws IOException {
+            client.getOutputStream().write(value);
+        }
+
+        int receiveAtServer() throws IOException {
+            return server.getInputStream().read();
         }
 
         void sendToClient(int value) throws IOException {

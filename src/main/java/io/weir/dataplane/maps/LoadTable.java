@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.maps;
 
+import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.PoolAbi.Load;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.stats.TargetLoads;
+import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -19,6 +21,31 @@ public final class LoadTable implements TargetLoads, AutoCloseable {
 
     LoadTable(BpfMap map) {
         this.loads = map.map();
+    }
+
+    /**
+     * Advances every source port rotation (see {@code bpf/mode/port_rotation.h}) by an eighth of its cycle. Call this after
+     * an upgrade has copied the map. The old programs keep allocating ports until they are replaced, and the new
+     * programs would otherwise allocate the same ports again.
+     */
+    public static void skipSourcePorts(BpfMaps maps) {
+        int cycle = new Counters(maps).sourcePortsPerAddress();
+        if (cycle == 0) {
+            return;
+        }
+        try (MappedArray loads = maps.map(MapShape.LOADS).map()) {
+            for (int target = 0; target < loads.entries(); target++) {
+                if (loads.readInt(target, Load.PORT_SECRET.offset()) != 0) {
+                    skipSourcePorts(loads.value(target), cycle);
+                }
+            }
+        }
+    }
+
+    private static void skipSourcePorts(MemorySegment load, int cycle) {
+        for (int i = 0; i < Load.PORT_COUNTERS.count(); i++) {
+            Load.PORT_COUNTERS.set(load, i, (Load.PORT_COUNTERS.get(load, i) + cycle / 8) % cycle);
+        }
     }
 
     void putLimits(Map<Integer, Integer> limits) {

@@ -12,6 +12,7 @@ import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.DelayedBinding;
 import io.weir.dataplane.maps.HostTables;
+import io.weir.dataplane.maps.LoadTable;
 import io.weir.dataplane.maps.PortIndex;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.engine.DataplaneException;
@@ -57,8 +58,8 @@ import java.util.stream.Stream;
  * expire and be counted twice. After a crash, this pause ends by itself within 60 seconds.
  *
  * <p>Until COMPLETED, the new programs do not know the flows that began after the first copy. A listener with a
- * VIP still forwards their TCP packets if the hash alone selects the target. With round robin, for example, it drops
- * the packets, and the clients retransmit them. The targets' TCP packets are dropped until the flow is known.
+ * VIP still forwards their TCP packets if the hash alone selects the target. Other TCP packets of these
+ * flows are dropped, and their senders retransmit them.
  */
 public final class Takeover implements AutoCloseable {
 
@@ -212,6 +213,7 @@ public final class Takeover implements AutoCloseable {
                 newest.copyReplicas();
             }
             newest.copyCounts();
+            LoadTable.skipSourcePorts(objects);
             migrations.add(newest);
         }
         for (MapSets.Opened source : olderSets.reversed()) {

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.dataplane;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.upgrade.Takeover.Step;
+import io.weir.engine.image.Image;
+import io.weir.engine.image.ServiceOptions.Flag;
+import io.weir.engine.image.Write;
+import io.weir.linux.net.NetworkInterfaces;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
+import io.weir.model.Settings;
+import io.weir.model.Settings.XdpMode;
+import io.weir.testing.LabTest;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Tests connections that open while a resize copies the flow table. The first copy misses them, so the new programs do
+ * not know them until the second copy.
+ */
+@LabTest
+class TableCopyTrafficTest extends TakeoverFixture {
+
+    private static final int DATA = 9;
+
+    private String sourceAtServer;
+    private TrafficLab.Connection upload;
+    private TrafficLab.Connection download;
+
+    @ParameterizedTest(name = "full NAT: {0}, VIP: {1}, {2}")
+    @CsvSource({"false, true, NATIVE", "false, false, TC", "true, true, TC", "true, false, NATIVE"})
+    void connections_survive_although_the_first_copy_has_missed_them(boolean isFullNat, boolean hasVip, XdpMode mode)
+            throws Exception {
+        detach();
+        lab.inNamespace("lb", () -> open(isFullNat, hasVip, mode)).close();
+        sourceAtServer = isFullNat ? "10.0.2.1" : "10.0.1.2";
+        connect();
+
+        Settings resized = lab.settings().withMaxConnections(50_000);
+        try (KernelDataplane dataplane = lab.inNamespace("lb", () -> TrafficLab.reopen(resized, this::sendAfter))) {
+            assertThat(upload.receiveAtServer()).isEqualTo(DATA);
+            assertThat(download.receiveAtClient()).isEqualTo(DATA);
+            exchange();
+            assertThat(dataplane.counters().open(1, 1)).isEqualTo(4);
+        }
+    }
+
+    private KernelDataplane open(boolean isFullNat, boolean hasVip, XdpMode mode) {
+        KernelDataplane dataplane = lab.open(mode, TrafficLab.VIP, TrafficLab.TARGET);
+        dataplane.read().services().keySet().forEach(key -> dataplane.apply(new Write.RemoveService(key)));
+        Set<Flag> flags = EnumSet.of(hasVip ? Flag.HAS_VIP : Flag.LOCAL);
+        if (isFullNat) {
+            flags.add(Flag.FULL_NAT);
+        }
+        Image.ServiceKey listener = hasVip
+                ? new Image.ServiceKey(Optional.of(IpAddress.parse(TrafficLab.VIP)), 0, 80, 0, Protocol.TCP)
+                : new Image.ServiceKey(
+                        Optional.empty(), NetworkInterfaces.index("front").orElseThrow(), 80, 0, Protocol.TCP);
+        dataplane.apply(new Write.PutService(
+                listener, new Image.Service(1, 1, KernelDataplaneFixture.serviceOptions(flags, Duration.ZERO))));
+        return dataplane;
+    }
+
+    private void sendAfter(Step step) {
+        try {
+            if (step == Step.COPIED) {
+                upload = connect();
+                download = connect();
+            } else if (step == Step.EXPIRY) { // the new programs run, but the second copy has not begun
+                upload.sendToServer(DATA);
+                download.sendToClient(DATA);
+                connect(); // in full NAT, this connection must not get the source port of one of the others
+            }
+        } catch (Exception e) {
+            throw new AssertionError("the traffic has failed after the step " + step, e);
+        }
+    }
+
+    private TrafficLab.Connection connect() throws Exception {
+        TrafficLab.Connection connection = lab.new Connection(server, TrafficLab.VIP, Optional.of(sourceAtServer));
+        connections.add(connection);
+        connection.exchange(7);
+        return connection;
+    }
+}
