@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Lists the types and maps shared with user space, so that clang emits BTF for all of them. This object is never loaded
- * into the kernel.
+ * Lists the types and maps shared with user space, so that clang emits BTF for all of them. The object has no programs.
+ * User space loads it to create the maps.
  */
 #include "abi/diagnosis_maps.h"
 #include "abi/hello_maps.h"

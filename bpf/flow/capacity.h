@@ -43,6 +43,8 @@ static __always_inline void count_flows(struct expiry *expiry, bool forgeable, _
 /*
  * Whether flow expiry is paused. User space pauses expiry while it copies flows to new maps. A flow could otherwise
  * expire in one table and survive in the other. The pause has a time limit, in case the copying process dies.
+ *
+ * During the pause, the programs also drop TCP packets whose flow may not have been copied yet.
  */
 static __always_inline bool is_expiry_paused(const struct settings *settings, __u32 now)
 {

@@ -171,7 +171,7 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 
 /*
  * Like is_direct_reply(), but does not assume that a packet with data is from a direct connection. Use this if the
- * packet's connection through the VIP may be past its handshake, as that of a deleted flow is.
+ * connection to the VIP may already be established.
  */
 __noinline bool is_known_direct_reply(hook_context *context, struct packet *packet)
 {

@@ -2,6 +2,7 @@
 package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.weir.dataplane.upgrade.Takeover.Step;
 import io.weir.engine.image.Image;
@@ -13,10 +14,14 @@ import io.weir.model.Protocol;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
+import java.net.ServerSocket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -49,6 +54,35 @@ class TableCopyTrafficTest extends TakeoverFixture {
             exchange();
             assertThat(dataplane.counters().open(1, 1)).isEqualTo(4);
         }
+    }
+
+    @Test
+    void an_older_connection_to_a_local_server_on_the_listener_port_works_during_the_copy() throws Exception {
+        detach();
+        try (ServerSocket localServer = lab.inNamespace("lb", () -> new ServerSocket(80))) {
+            connections.add(lab.new Connection(localServer, TrafficLab.VIP));
+        }
+        lab.inNamespace("lb", () -> open(false, false, XdpMode.NATIVE)).close();
+
+        lab.inNamespace(
+                        "lb",
+                        () -> TrafficLab.reopen(
+                                lab.settings().withMaxConnections(50_000),
+                                step -> assertThatCode(this::exchange)
+                                        .as("after %s", step)
+                                        .doesNotThrowAnyException()))
+                .close();
+    }
+
+    @Test
+    void the_old_programs_stop_dropping_unknown_packets_if_the_copy_fails() throws Exception {
+        start(XdpMode.TC);
+        List<Step> steps = new ArrayList<>(List.of(Step.MADE));
+
+        crashAtNextStep(steps, lab.settings().withMaxConnections(50_000));
+
+        assertThat(steps).endsWith(Step.COPIED);
+        assertThat(expiryPausedUntil()).isZero();
     }
 
     private KernelDataplane open(boolean isFullNat, boolean hasVip, XdpMode mode) {

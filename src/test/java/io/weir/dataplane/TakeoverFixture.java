@@ -88,7 +88,7 @@ abstract class TakeoverFixture {
         connections.clear();
     }
 
-    private int expiryPausedUntil() {
+    int expiryPausedUntil() {
         try (BpfMap map = BpfMap.open(lab.pinPath().resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
                 MappedArray memory = map.map()) {
             return memory.readInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset());

@@ -18,26 +18,13 @@ public final class AbiCheck {
     static final List<String> NAMES =
             Layout.of("abi").fields().stream().map(Field::name).toList();
 
-    private static final Map<String, String> DESCRIPTIONS = describe(Abi.TYPES);
-
     /** The ABI's hash. It excludes {@code enum service_flag}, because older versions safely ignore new flags. */
-    private static final String HASH = hash(DESCRIPTIONS.entrySet().stream()
+    private static final String HASH = hash(describe(Abi.TYPES).entrySet().stream()
             .filter(type -> !type.getKey().equals("enum service_flag"))
             .map(Map.Entry::getValue)
             .collect(Collectors.joining("\n")));
 
     private AbiCheck() {}
-
-    /**
-     * Returns the types whose layout differs in this BPF object. Missing types are fine: the compiler omits unused
-     * ones.
-     */
-    static List<String> differences(Btf types) {
-        return describe(types).entrySet().stream()
-                .filter(type -> !type.getValue().equals(DESCRIPTIONS.get(type.getKey())))
-                .map(Map.Entry::getKey)
-                .toList();
-    }
 
     /** Returns a hash of the structs, enums and maps, as 12 hex digits. It names the directory of pinned maps. */
     public static String hash() {
@@ -48,7 +35,7 @@ public final class AbiCheck {
      * Describes each struct, enum and map as text. Keep the format stable, because the pin directory's name is a hash
      * of this text.
      */
-    private static Map<String, String> describe(Btf types) {
+    static Map<String, String> describe(Btf types) {
         Map<String, String> descriptions = new LinkedHashMap<>();
         for (String name : NAMES) {
             types.struct(name).ifPresent(struct -> descriptions.put("struct " + name, describe(struct)));

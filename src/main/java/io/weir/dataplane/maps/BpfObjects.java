@@ -124,8 +124,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
      * Returns the program with this name, and loads it if necessary. The caller must not close the program.
      *
      * @throws KernelException with the verifier's log if the kernel refuses the program
-     * @throws IllegalStateException after {@link #close}. The maps are closed by then, so loading a program would
-     *     create new, empty maps
+     * @throws IllegalStateException after {@link #close}
      */
     public synchronized BpfProgram program(String name) {
         try {

@@ -93,7 +93,7 @@ public final class SettingsTable implements AutoCloseable {
 
     /**
      * Pauses flow expiry until {@link #resumeExpiry} is called. The data path limits a pause to {@link
-     * NodeAbi#EXPIRY_PAUSE_SECONDS}. {@code now} is in jiffies.
+     * NodeAbi#EXPIRY_PAUSE_SECONDS}. During the pause, it also drops unknown TCP packets. {@code now} is in jiffies.
      */
     public void pauseExpiry(long now, Jiffies jiffies) {
         long until = now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1;

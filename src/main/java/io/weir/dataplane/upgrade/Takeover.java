@@ -139,15 +139,23 @@ public final class Takeover implements AutoCloseable {
             onStep.accept(Step.MADE);
         }
         long since = now() - (long) OVERLAP_SECONDS * jiffies.hz();
-        pauseExpiry(sources, jiffies);
-        copy(sources, isNew, jiffies);
-        if (hasSniMaps) {
-            DelayedBinding.start(objects); // must follow copy(), which carries over the SYN cookie secret
+        try {
+            pauseExpiry(sources, jiffies);
+            copy(sources, isNew, jiffies);
+            if (hasSniMaps) {
+                DelayedBinding.start(objects); // must follow copy(), which carries over the SYN cookie secret
+            }
+            initialize(jiffies);
+            pauseExpiry(sources, jiffies);
+            if (isNew) {
+                onStep.accept(Step.COPIED);
+            }
+        } catch (RuntimeException e) {
+            // The old programs stay attached, and would drop unknown packets until the pause times out.
+            forEachSettings(sources, SettingsTable::resumeExpiry);
+            throw e;
         }
-        initialize(jiffies);
-        pauseExpiry(sources, jiffies);
         if (isNew) {
-            onStep.accept(Step.COPIED);
             sets.markComplete();
             onStep.accept(Step.ANNOUNCED);
         }
@@ -233,11 +241,15 @@ public final class Takeover implements AutoCloseable {
         if (!sources.isEmpty()) {
             settings.pauseExpiry(now, jiffies);
         }
+        forEachSettings(sources, table -> table.pauseExpiry(now, jiffies));
+    }
+
+    private static void forEachSettings(List<MapSets.Opened> sources, Consumer<SettingsTable> action) {
         for (MapSets.Opened source : sources) {
             BpfMap map = source.maps().get(MapShape.SETTINGS);
             if (source.isCurrentAbi() && map != null) {
                 try (SettingsTable table = new SettingsTable(map)) {
-                    table.pauseExpiry(now, jiffies);
+                    action.accept(table);
                 }
             }
         }

@@ -98,8 +98,8 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Waits until the engine knows those of the named interfaces that exist. Reports reach the engine with a delay, so it
-     * could otherwise refuse a listener on an interface that a script has just created.
+     * Waits until the engine knows the named interfaces. Ignores names that do not exist. Without the wait, the engine
+     * could refuse a listener on an interface that a script has just created.
      */
     public void awaitInterfaces(Stream<String> names) {
         Set<String> unknown = names.filter(name -> !isKnown(name)).collect(Collectors.toCollection(HashSet::new));

@@ -56,8 +56,17 @@ class AbiCheckTest {
         }
     }
 
+    /** Returns the types whose layout differs in a BPF object. The compiler omits unused types, so those may be missing. */
+    private static List<String> differences(Btf types) {
+        Map<String, String> expected = AbiCheck.describe(Abi.TYPES);
+        return AbiCheck.describe(types).entrySet().stream()
+                .filter(type -> !type.getValue().equals(expected.get(type.getKey())))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
     private static List<String> differences(String source) {
-        return AbiCheck.differences(Btf.ofObject(Clang.compileBpf(source)));
+        return differences(Btf.ofObject(Clang.compileBpf(source)));
     }
 
     @Test
@@ -183,7 +192,7 @@ class AbiCheckTest {
     @Test
     void every_bundled_bpf_object_has_the_same_abi() {
         assertThat(Stream.concat(ObjectFiles.NAMES.stream(), Stream.of("weir_lost")))
-                .allSatisfy(name -> assertThat(AbiCheck.differences(Btf.ofObject(ObjectFiles.read(name))))
+                .allSatisfy(name -> assertThat(differences(Btf.ofObject(ObjectFiles.read(name))))
                         .as(name)
                         .isEmpty());
     }
