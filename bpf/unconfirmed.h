@@ -77,10 +77,14 @@ static __always_inline bool may_await_upgrade(hook_context *context, struct scra
 	if (may_be_for_source(settings, key) && is_source_port(bpf_ntohs(key->destination_port), settings) &&
 	    !to_listener_port(key) && is_target_host(packet->family, key->source))
 		return true;
-	/* Drop NAT replies only at egress, because the old egress program translates them until it is replaced. */
-	return hook_is_egress(packet) && !is_udp(packet) && !(packet->flags & PACKET_LATER_FRAGMENT) &&
-	       !(packet->tcp_flags & TCP_RST) && is_target(packet->family, key->source, key->source_port) &&
-	       !is_known_direct_reply(context, packet);
+	/*
+	 * Leave a NAT reply to the egress program, which is replaced last and knows the old flows until then. A reply
+	 * to a client on this host never reaches that program.
+	 */
+	if (!hook_is_egress(packet) && !is_own_address(packet->family, key->destination))
+		return false;
+	return !is_udp(packet) && !(packet->flags & PACKET_LATER_FRAGMENT) && !(packet->tcp_flags & TCP_RST) &&
+	       is_target(packet->family, key->source, key->source_port) && !is_known_direct_reply(context, packet);
 }
 
 __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratch *scratch)

@@ -34,17 +34,25 @@ class TableCopyTrafficTest extends TakeoverFixture {
 
     private static final int DATA = 9;
 
-    private String sourceAtServer;
+    private String clientRole;
+    private Optional<String> sourceAtServer;
     private TrafficLab.Connection upload;
     private TrafficLab.Connection download;
 
-    @ParameterizedTest(name = "full NAT: {0}, VIP: {1}, {2}")
-    @CsvSource({"false, true, NATIVE", "false, false, TC", "true, true, TC", "true, false, NATIVE"})
-    void connections_survive_although_the_first_copy_has_missed_them(boolean isFullNat, boolean hasVip, XdpMode mode)
-            throws Exception {
+    @ParameterizedTest(name = "full NAT: {0}, VIP: {1}, {2}, from: {3}")
+    @CsvSource({
+        "false, true, NATIVE, client",
+        "false, false, TC, client",
+        "true, true, TC, client",
+        "true, false, NATIVE, client",
+        "false, true, NATIVE, lb"
+    })
+    void connections_survive_although_the_first_copy_has_missed_them(
+            boolean isFullNat, boolean hasVip, XdpMode mode, String role) throws Exception {
+        clientRole = role;
         detach();
         lab.inNamespace("lb", () -> open(isFullNat, hasVip, mode)).close();
-        sourceAtServer = isFullNat ? "10.0.2.1" : "10.0.1.2";
+        sourceAtServer = isFullNat ? Optional.of("10.0.2.1") : Optional.empty();
         connect();
 
         Settings resized = lab.settings().withMaxConnections(50_000);
@@ -98,6 +106,10 @@ class TableCopyTrafficTest extends TakeoverFixture {
                         Optional.empty(), NetworkInterfaces.index("front").orElseThrow(), 80, 0, Protocol.TCP);
         dataplane.apply(new Write.PutService(
                 listener, new Image.Service(1, 1, KernelDataplaneFixture.serviceOptions(flags, Duration.ZERO))));
+        if (clientRole.equals("lb")) {
+            dataplane.apply(new Write.Attach(
+                    "lo", new Image.Hook(NetworkInterfaces.index("lo").orElseThrow(), XdpMode.TC)));
+        }
         return dataplane;
     }
 
@@ -117,7 +129,7 @@ class TableCopyTrafficTest extends TakeoverFixture {
     }
 
     private TrafficLab.Connection connect() throws Exception {
-        TrafficLab.Connection connection = lab.new Connection(server, TrafficLab.VIP, Optional.of(sourceAtServer));
+        TrafficLab.Connection connection = lab.new Connection(clientRole, server, TrafficLab.VIP, sourceAtServer);
         connections.add(connection);
         connection.exchange(7);
         return connection;

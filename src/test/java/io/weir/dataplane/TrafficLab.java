@@ -156,8 +156,13 @@ final class TrafficLab {
 
         /** @param source the address that the server must see; by default, the client's */
         Connection(ServerSocket listener, String vip, Optional<String> source) throws Exception {
+            this("client", listener, vip, source);
+        }
+
+        /** @param role the namespace in which the client runs */
+        Connection(String role, ServerSocket listener, String vip, Optional<String> source) throws Exception {
             listener.setSoTimeout(10_000);
-            this.client = inNamespace("client", () -> {
+            this.client = inNamespace(role, () -> {
                 Socket socket = new Socket();
                 socket.connect(new InetSocketAddress(vip, 80), 10_000);
                 return socket;
@@ -226,6 +231,10 @@ final class TrafficLab {
     private static String routeCommands(String network) {
         return "ip route add default via 10.0." + network + ".1; ip -6 route add default via 2001:db8:" + network
                 + "::1";
+    }
+
+    void run(String role, String command) {
+        namespaces.run(role, command);
     }
 
     <T> T inNamespace(String role, Callable<T> task) throws Exception {
