@@ -28,9 +28,9 @@ import java.util.function.Predicate;
  * Copies the old BPF maps to new maps after a resize or an upgrade, while traffic continues:
  *
  * <ol>
- *   <li>A first pass copies everything. It hands each flow to the new BPF programs, which insert it.
+ *   <li>A first pass copies everything except TCP handshakes. The new BPF programs insert each flow.
  *   <li>The new programs replace the old ones (the "switch").
- *   <li>A second pass copies only the flows that began or closed since the first pass.
+ *   <li>A second pass copies the handshakes, and the flows that began or closed since the first pass.
  * </ol>
  *
  * <p>Other changes to a flow between steps 1 and 2 may be lost. This is safer than copying all flows again,
@@ -147,7 +147,16 @@ final class Migration {
     void copyFlows() {
         // Skip flows that have ended (state REPLACED). Flows that an operator deleted are an exception: Weir needs
         // their records to keep rejecting their packets.
-        adopt(flow -> flow.state() != FlowState.REPLACED || (flow.flags() & FlowAbi.FLOW_DELETED) != 0);
+        adopt(flow -> !isInHandshake(flow)
+                && (flow.state() != FlowState.REPLACED || (flow.flags() & FlowAbi.FLOW_DELETED) != 0));
+    }
+
+    /**
+     * Whether the flow must wait for the second pass. A handshake advances in the old table until the switch, and the
+     * new programs would mistranslate its packets if they had a stale copy.
+     */
+    private static boolean isInHandshake(OldFlow flow) {
+        return flow.state() == FlowState.SYN_SENT || flow.state() == FlowState.SYN_RECEIVED;
     }
 
     /** Copies the flows replicated from peers. Call {@link #copyFlows} first, so that local flows get space first. */
@@ -207,6 +216,7 @@ final class Migration {
      */
     void copyChangedFlows(long since) {
         adopt(flow -> isAtOrAfter(flow.created(), since)
+                || isInHandshake(flow)
                 || (flow.state() != FlowState.ESTABLISHED && !flow.state().isHalfOpen())
                 || (flow.flags() & StoredFlow.BOTH_FINS) != 0);
     }
