@@ -2,18 +2,23 @@ package io.weir.stats;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.model.AccessLog;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.Subscription;
 import io.weir.stats.FlowEvent.Closed;
+import io.weir.testing.FakeFailures;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class FlowStreamTest {
 
@@ -50,6 +55,36 @@ class FlowStreamTest {
             closeCalls.incrementAndGet();
         }
     };
+
+    @Test
+    void an_event_that_is_read_during_shutdown_reaches_the_access_log(@TempDir Path directory) {
+        CompletableFuture<Boolean> isReading = new CompletableFuture<>();
+        CompletableFuture<RawEvent> lastEvent = new CompletableFuture<>();
+        EventSource slowSource = new EventSource() {
+            @Override
+            public int read(Consumer<RawEvent> consumer, int limit) {
+                isReading.complete(true);
+                consumer.accept(lastEvent.join());
+                return 1;
+            }
+
+            @Override
+            public void cancelAwait() {
+                lastEvent.complete(Events.raw(4711));
+            }
+
+            @Override
+            public void close() {}
+        };
+        Path log = directory.resolve("access.log");
+        try (FailureLog failures = new FailureLog(new FakeFailures());
+                FlowStatistics statistics = new FlowStatistics(slowSource, NAMES, failures, Optional.empty())) {
+            statistics.configureAccessLog(new AccessLog(true, AccessLog.Format.JSON, log, 1, 1, 10));
+            statistics.start();
+            assertThat(isReading).succeedsWithin(TIMEOUT);
+        }
+        assertThat(log).content().contains(":4711");
+    }
 
     @Test
     void the_timestamp_of_a_close_event_is_the_time_of_the_last_packet() throws Exception {
