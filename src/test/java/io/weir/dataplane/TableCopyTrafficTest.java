@@ -66,6 +66,7 @@ class TableCopyTrafficTest extends TakeoverFixture {
 
     @Test
     void an_older_connection_to_a_local_server_on_the_listener_port_works_during_the_copy() throws Exception {
+        clientRole = "client";
         detach();
         try (ServerSocket localServer = lab.inNamespace("lb", () -> new ServerSocket(80))) {
             connections.add(lab.new Connection(localServer, TrafficLab.VIP));
