@@ -22,6 +22,8 @@ server=(nsenter --net=/run/netns/weirup-server)
 
 # shellcheck disable=SC2317 # it is called by the trap
 clean() {
+	local result=$?
+	((result == 0)) || tail -n 30 "$work"/*.log >&2 || true
 	for process in "${processes[@]}"; do
 		kill "$process" 2>/dev/null || true
 		wait "$process" 2>/dev/null || true

@@ -84,7 +84,7 @@ public final class HttpError extends RuntimeException {
         return view;
     }
 
-    public static HttpError of(Exception failed, Supplier<Snapshot> status) {
+    public static HttpError of(Throwable failed, Supplier<Snapshot> status) {
         return switch (failed) {
             case HttpError refusal -> refusal;
             case ConfigException invalid -> ConfigCodec.toHttpError(invalid);
@@ -101,7 +101,7 @@ public final class HttpError extends RuntimeException {
             case HttpResponseException http ->
                 new HttpError(http.getStatus(), "http-" + http.getStatus(), String.valueOf(http.getMessage()));
             default -> {
-                LOG.error("the admin API failed to handle a request", failed);
+                LOG.error("the admin API failed to handle a request: {}", failed.toString(), failed);
                 yield new HttpError(500, "internal", "internal error; see the node's log");
             }
         };

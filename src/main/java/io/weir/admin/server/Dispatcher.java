@@ -52,7 +52,7 @@ final class Dispatcher {
     void handle(Context context) {
         try {
             dispatch(context);
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException | Error failed) { // Javalin would answer an Error without a body or a log line
             HttpError error = HttpError.of(failed, node.operations()::status);
             error.headers().forEach(context::header);
             ResponseBody.send(context.status(error.status()), error.view());
