@@ -212,6 +212,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
             return;
         }
         try (BpfObject object = BpfObject.open(Abi.OBJECT, ObjectFiles.read(Abi.OBJECT))) {
+            object.globalVariables().autocreate(false); // they exist only to make clang emit their types
             for (ObjectMap map : object.declaredMaps()) {
                 map.autocreate(missing.contains(map.name()));
                 sizes.of(map.name()).ifPresent(map::maxEntries);
