@@ -14,8 +14,10 @@ import io.weir.admin.routes.Route;
 import io.weir.admin.routes.RouteTable;
 import io.weir.admin.views.ApiJson;
 import io.weir.model.AdminApi;
+import jakarta.servlet.DispatcherType;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -88,7 +90,11 @@ public final class AdminServer implements AutoCloseable {
     }
 
     private void configure(JavalinConfig config, Dispatcher dispatcher) {
-        config.routes.before(dispatcher::handle);
+        FirstRequestLock firstRequest = new FirstRequestLock();
+        config.routes.before(context -> {
+            firstRequest.markInitialized();
+            dispatcher.handle(context);
+        });
         config.startup.showJavalinBanner = false;
         config.startup.showOldJavalinVersionWarning = false;
         config.startup.startupWatcherEnabled = false;
@@ -102,8 +108,10 @@ public final class AdminServer implements AutoCloseable {
                 Thread.ofPlatform().daemon().name("weir-admin-request").factory()));
         config.jetty.threadPool = threads;
         config.jetty.addConnector(this::connector);
-        config.jetty.modifyServletContextHandler(
-                context -> context.getServletHandler().setDecodeAmbiguousURIs(true));
+        config.jetty.modifyServletContextHandler(context -> {
+            context.getServletHandler().setDecodeAmbiguousURIs(true);
+            context.addFilter(firstRequest, "/*", EnumSet.of(DispatcherType.REQUEST));
+        });
         config.jetty.modifyServer(server -> HttpListener.configure(server, MAX_CONNECTIONS, AdminServer::onError)
                 .setEndPointIdleTimeout(IDLE_AT_CONNECTION_LIMIT.toMillis()));
     }
