@@ -3,6 +3,7 @@
 /* Most functions of hook/hook.h are declared but not defined here, which is harmless because nothing calls them. */
 #pragma clang diagnostic ignored "-Wundefined-internal"
 #include <stdbool.h>
+#include "flow/capacity.h"
 #include "flow/port_index.h"
 #include "flow/record.h"
 #include "output/next_hop.h"
@@ -121,6 +122,9 @@ __noinline int add(void)
 	if (!(walk->entry.flow.mode & MODE_DSR))
 		client_hop_store(&walk->entry.flow, flow_word(&walk->entry.flow), (union hop_words *)&walk->hop,
 				 settings);
+	/* Replication needs the flow count. Other benchmarks leave it at 0, to open connections in a full table. */
+	if (settings->replicates)
+		count_flows(expiry_find(), is_forgeable(&walk->entry.flow), 1);
 	if (walk->entry.flow.mode & MODE_FULL_NAT)
 		return add_translated(&walk->entry, walk->next - 1);
 	return record_insert(&walk->entry) == INSERT_DONE;

@@ -268,6 +268,7 @@ final class WeirTables implements AutoCloseable {
         NodeAbi.Settings.TABLE_KEY.set(settings, 0x5eed5eed5eed5eedL);
         NodeAbi.Settings.HIGH_WATERMARK.set(settings, sizes.highWatermark());
         NodeAbi.Settings.MAX_FLOWS.set(settings, sizes.maxConnections());
+        NodeAbi.Settings.REPLICATES.set(settings, sizes.maxReplicas() > 0 ? 1 : 0);
         VipFilter filter = VipFilter.of(Stream.of(Addresses.V4, Addresses.V6)
                 .map(addresses -> Optional.of(IpAddress.ofBytes(addresses.vip())))
                 .toList());

@@ -2,6 +2,7 @@ package io.weir.flow;
 
 import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
+import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import java.util.Arrays;
 
@@ -48,9 +49,8 @@ final class FlowFingerprint {
      * versions.
      */
     private static long splice(FlowRecord flow) {
-        return flow.splice()
-                .map(splice -> (long) splice.offset() << 24 | (long) splice.scales() << 16)
-                .orElse(0L);
+        Flow.Splice splice = flow.splice().orElse(null);
+        return splice == null ? 0 : (long) splice.offset() << 24 | (long) splice.scales() << 16;
     }
 
     /**

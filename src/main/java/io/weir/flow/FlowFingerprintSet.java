@@ -63,6 +63,18 @@ final class FlowFingerprintSet {
         return fingerprints;
     }
 
+    /** Grows or shrinks the table to fit this many flows. One large step is cheaper than repeated doubling. */
+    void resizeFor(long count) {
+        int length = Math.max(MIN_SLOTS, Integer.highestOneBit((int) (Math.max(count, size) * 4 / 3)) * 2);
+        if (length != slots.length) {
+            resize(length);
+        }
+    }
+
+    boolean hasRoomFor(int more) {
+        return size + more <= slots.length / 4 * 3;
+    }
+
     /** Prefetches the next few slots into the CPU cache. Call it on every loop iteration. */
     void prefetch(long[] fingerprints, int index) {
         if ((index & PREFETCH_BATCH - 1) == 0) {
@@ -101,7 +113,7 @@ final class FlowFingerprintSet {
             flagged.clear(slot);
         }
         sums[FlowFingerprint.bucket(fingerprint)] ^= before ^ fingerprint;
-        if (size > slots.length / 4 * 3) {
+        if (!hasRoomFor(0)) {
             resize(slots.length * 2);
         }
     }

@@ -15,6 +15,9 @@ final class TableSync implements AutoCloseable {
 
     TableSync(OwnFlows own, OwnFlowIndex index, List<OutgoingStream> peers, long now) {
         index.beginScan();
+        if (index.flows().size() == 0) {
+            index.flows().resizeFor(own.count());
+        }
         peers.forEach(peer -> peer.beginScan(now));
         this.walk = own.scan();
         this.index = index;

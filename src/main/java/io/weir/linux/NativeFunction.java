@@ -81,7 +81,7 @@ public final class NativeFunction {
     }
 
     /**
-     * Returns a fast handle for a libbpf map function. The handle's signature is always {@code int (int, pointer,
+     * Returns a fast handle for a libbpf function. The handle's signature is always {@code int (int, pointer,
      * pointer, long)}. A C function with fewer parameters ignores the extra arguments.
      */
     public static MethodHandle fastHandle(String name) {

@@ -8,8 +8,11 @@ import io.weir.flow.FlowCopies;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.OwnFlows;
 import io.weir.lab.Await;
+import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
 import io.weir.model.TranslatedSource;
 import io.weir.stats.Cursor;
 import io.weir.stats.TrackedFlows.TrackedFlow;
@@ -18,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -31,22 +35,57 @@ import org.junit.jupiter.api.Test;
 @KernelTest
 class PeerFlowsTest extends PeerFlowsFixture {
 
+    /** Most of these flows have a twin that differs in one field, so a wrong hit in the decoder's cache would show. */
+    @Test
+    void a_table_scan_returns_the_correct_vip_target_and_proxy_of_each_flow() {
+        Map<Integer, String> proxies = Map.of(3, "web", 259, "api");
+        List<FlowRecord> sent = new ArrayList<>();
+        // The flow record has the same 32-bit hash for both IPv6 addresses.
+        for (String target : List.of("10.0.0.1", "10.0.0.2", "2001:db8::1:0:2", "2001:db8::2:0:1")) {
+            for (int i = 0; i < 2000; i++) {
+                FlowRecord flow = new FlowRecord(
+                        i % 2 == 0 ? Protocol.TCP : Protocol.UDP,
+                        new Flow.Peer(IpAddress.parse("192.0.2.10"), 1 + sent.size()),
+                        new Flow.Peer(IpAddress.parse("203.0.113." + (1 + i / 2 % 3)), 80 + i / 6 % 5),
+                        Endpoint.of(target, 8080 + i / 30 % 7),
+                        i / 210 % 2 == 0 ? "web" : "api",
+                        Duration.ZERO,
+                        Duration.ZERO);
+                sent.add(FlowCopies.withDirectReturn(flow, Optional.of(DirectReturn.tunnel(0))));
+            }
+        }
+        try (KernelDataplane dataplane = open(FLOWS)) {
+            KernelReplicaTable replicas = dataplane.replicas(() -> proxies);
+            assertThat(replicas.put(PEER, sent).stored()).isEqualTo(sent.size());
+
+            List<FlowRecord> found = new ArrayList<>();
+            replicas.removeIf(PEER, found::add);
+
+            assertThat(withoutAgeAndIdleTime(found)).isEqualTo(withoutAgeAndIdleTime(sent));
+        }
+    }
+
     @Test
     void replicated_flows_are_listed_as_local_flows_after_a_takeover() {
         try (KernelDataplane dataplane = open(FLOWS)) {
             KernelReplicaTable replicas = dataplane.replicas(() -> PROXIES);
-            try (OwnFlows.Scan unfinished = dataplane.ownFlows(() -> PROXIES).scan()) {
-                assertThat(unfinished.next(flow -> {}))
-                        .as("a scan can be closed before its end")
-                        .isTrue();
-            }
 
             List<FlowRecord> sent = new ArrayList<>();
             for (int flow = 0; flow < FLOWS; flow++) {
                 sent.add(flow(flow));
             }
             assertThat(replicas.put(PEER, sent).stored()).isEqualTo(FLOWS);
+            try (OwnFlows.Scan empty = dataplane.ownFlows(() -> PROXIES).scan()) {
+                assertThat(empty.next(flow -> {}))
+                        .as("a table that has only replicas is not scanned")
+                        .isFalse();
+            }
             assertThat(replicas.claim(PEER, flow -> true)).isEqualTo(FLOWS);
+            try (OwnFlows.Scan unfinished = dataplane.ownFlows(() -> PROXIES).scan()) {
+                assertThat(unfinished.next(flow -> {}))
+                        .as("a scan can be closed before its end")
+                        .isTrue();
+            }
             OwnFlows localFlows = dataplane.ownFlows(() -> PROXIES);
             Await.until(
                     "the expiry clock has passed the insertion of the last flow",

@@ -44,6 +44,9 @@ class FlowFingerprintSetTest {
             Map<Integer, Long> map = new HashMap<>();
             int range = 1 + random.nextInt(5_000);
             for (int i = 0; i < 10_000; i++) {
+                if (random.nextInt(1_000) == 0) {
+                    flows.resizeFor(random.nextInt(1 << random.nextInt(18)));
+                }
                 int number = random.nextInt(range);
                 FlowRecord flow = Flows.withTarget(Flows.numbered(number), "10.1.0." + (1 + random.nextInt(2)) + ":80");
                 long fingerprint = flows.of(flow);

@@ -47,8 +47,9 @@ public final class Abi {
 
     /** Writes a proxy's number, which takes three bytes, into a {@code struct flow_order}. */
     public static void writeProxy(byte[] command, int number) {
-        FlowCommandAbi.FlowOrder.PROXY.set(command, 0, number);
-        FlowCommandAbi.FlowOrder.PROXY.set(command, 1, number >>> 8);
-        FlowCommandAbi.FlowOrder.PROXY.set(command, 2, number >>> 16);
+        int offset = FlowCommandAbi.FlowOrder.PROXY.offset();
+        command[offset] = (byte) number;
+        command[offset + 1] = (byte) (number >>> 8);
+        command[offset + 2] = (byte) (number >>> 16);
     }
 }

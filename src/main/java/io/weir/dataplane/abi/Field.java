@@ -70,9 +70,27 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
         };
     }
 
-    /** Writes a one-byte field. Unlike {@link #set}, this method is short enough for the C1 compiler to inline. */
+    // The next accessors do not check the field's width. That makes them short enough for the C1 compiler to inline.
+
+    public int getWord(byte[] bytes, int struct) {
+        return swapIfNeeded((int) INTS.get(bytes, struct + offset));
+    }
+
+    /** Reads the 8 bytes that start at this field, without swapping them. */
+    long getRaw(byte[] bytes, int struct) {
+        return (long) LONGS.get(bytes, struct + offset);
+    }
+
     public void setByte(byte[] struct, int value) {
         struct[offset] = (byte) value;
+    }
+
+    public void setShort(byte[] struct, int value) {
+        SHORTS.set(struct, offset, swapIfNeeded((short) value));
+    }
+
+    public void setWord(byte[] struct, long value) {
+        INTS.set(struct, offset, swapIfNeeded((int) value));
     }
 
     public void set(byte[] struct, long value) {

@@ -34,8 +34,8 @@ public final class StoredFlow {
     private int firstIndex;
 
     /** Loads the answer to an {@code ORDER_READ} command. Returns false if the data path did not find the flow. */
-    public boolean loadResponse(byte[] response) {
-        System.arraycopy(response, 0, bucket, 0, response.length);
+    public boolean loadResponse(byte[] responses, int offset) {
+        System.arraycopy(responses, offset, bucket, 0, 2 * SLOTS.width());
         recordOffset = 0;
         // The response carries the flow's table index in a field that is otherwise padding.
         firstIndex = (int) FlowAbi.FlowAddresses.PAD.get(bucket, SLOTS.width(), 0);
@@ -84,9 +84,27 @@ public final class StoredFlow {
 
     /** Returns the flow's target. Pass 0 as the mode or tunnel if an old record format lacks that field. */
     public Flow.Peer target(int mode, int tunnel) {
-        IpAddress.Family family = tunnel == 0 ? translatedFamily(family(), mode) : Tunnel.family(tunnel);
-        return new Flow.Peer(
-                address(family, FlowAbi.Flow.ADDRESS, FlowAbi.FlowAddresses.TARGET), getInt(FlowAbi.Flow.PORT));
+        IpAddress address = address(targetFamily(mode, tunnel), FlowAbi.Flow.ADDRESS, FlowAbi.FlowAddresses.TARGET);
+        return new Flow.Peer(address, getInt(FlowAbi.Flow.PORT));
+    }
+
+    private IpAddress.Family targetFamily(int mode, int tunnel) {
+        return tunnel == 0 ? translatedFamily(family(), mode) : Tunnel.family(tunnel);
+    }
+
+    public boolean isIpv4Only() {
+        return family() == IpAddress.Family.V4
+                && targetFamily(getByte(FlowAbi.Flow.MODE), tunnel()) == IpAddress.Family.V4;
+    }
+
+    /** Returns the VIP, its port, the protocol and the family as one number, for comparisons. */
+    public long rawVip() {
+        return FlowAbi.Flow.VIP.getRaw(bucket, recordOffset);
+    }
+
+    /** Returns the target's address, port and index as one number, for comparisons. */
+    public long rawTarget() {
+        return FlowAbi.Flow.ADDRESS.getRaw(bucket, recordOffset);
     }
 
     public static IpAddress.Family translatedFamily(IpAddress.Family client, int mode) {
@@ -96,7 +114,7 @@ public final class StoredFlow {
 
     private IpAddress address(IpAddress.Family family, Field v4Field, Field v6Field) {
         if (family == IpAddress.Family.V4) {
-            return new IpAddress(IpAddress.Family.V4, 0, get(v4Field));
+            return new IpAddress(IpAddress.Family.V4, 0, getWord(v4Field));
         }
         int secondSlot =
                 recordOffset | SLOTS.width(); // an IPv6 record fills two slots; the second has the full addresses
@@ -137,7 +155,7 @@ public final class StoredFlow {
     }
 
     public Optional<Flow.Splice> splice() {
-        return splice(getInt(FlowAbi.Flow.ACKNOWLEDGMENT), getByte(FlowAbi.Flow.SCALES));
+        return splice((int) getWord(FlowAbi.Flow.ACKNOWLEDGMENT), getByte(FlowAbi.Flow.SCALES));
     }
 
     /**
@@ -183,6 +201,11 @@ public final class StoredFlow {
 
     public int getInt(Field field) {
         return (int) get(field);
+    }
+
+    /** Reads a 4-byte field, faster than {@link #get}. */
+    public long getWord(Field field) {
+        return field.getWord(bucket, recordOffset) & 0xffffffffL;
     }
 
     /** Unlike {@link #get}, this method is short enough for the C1 compiler to inline. */

@@ -6,19 +6,14 @@ import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowCommandAbi.FlowOrder;
 import io.weir.dataplane.abi.Jiffies;
-import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.abi.Tunnel;
+import io.weir.dataplane.maps.BpfMaps;
 import io.weir.dataplane.maps.SourceTable;
-import io.weir.flow.CloseFlags;
 import io.weir.flow.FlowRecord;
-import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
-import io.weir.model.Protocol;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
-import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /** Converts between replicated flows and the data path's commands and records. Not thread-safe. */
@@ -34,6 +29,8 @@ public final class FlowCommandCodec {
     private final Supplier<Map<Integer, String>> proxyNames;
     private Map<Integer, String> cachedNames = Map.of();
     private Map<String, Integer> proxyNumbers = Map.of();
+    private String lastProxy = "";
+    private int lastProxyNumber = UNKNOWN_PROXY;
 
     /** @param proxyNames supplies a map from proxy number to name. The map is cached, so it must be immutable */
     public FlowCommandCodec(Jiffies jiffies, Supplier<Map<Integer, String>> proxyNames) {
@@ -44,14 +41,14 @@ public final class FlowCommandCodec {
     public static void writeEndpoints(byte[] command, Flow.Peer client, Flow.Peer vip, Flow.Peer target, int protocol) {
         writeKey(command, client, vip, protocol);
         writeAddress(command, FlowOrder.TARGET, target.address());
-        FlowOrder.TARGET_PORT.set(command, target.port());
+        FlowOrder.TARGET_PORT.setShort(command, target.port());
     }
 
     static void writeKey(byte[] command, Flow.Peer client, Flow.Peer vip, int protocol) {
         writeAddress(command, FlowOrder.CLIENT, client.address());
         writeAddress(command, FlowOrder.VIP, vip.address());
-        FlowOrder.CLIENT_PORT.set(command, client.port());
-        FlowOrder.VIP_PORT.set(command, vip.port());
+        FlowOrder.CLIENT_PORT.setShort(command, client.port());
+        FlowOrder.VIP_PORT.setShort(command, vip.port());
         FlowOrder.PROTOCOL.setByte(command, protocol);
         FlowOrder.FAMILY.setByte(command, Addresses.number(client.address().family()));
     }
@@ -59,7 +56,7 @@ public final class FlowCommandCodec {
     /** The caller must zero {@code command} first, because an IPv4 address fills only part of the field. */
     private static void writeAddress(byte[] command, Field field, IpAddress address) {
         if (address.family() == IpAddress.Family.V4) {
-            field.set(command, address.low());
+            field.setWord(command, address.low());
         } else {
             System.arraycopy(address.bytes(), 0, command, field.offset(), field.size());
         }
@@ -69,8 +66,8 @@ public final class FlowCommandCodec {
         Flow.Peer target = new Flow.Peer(flow.target().address(), flow.target().port());
         writeEndpoints(
                 command, flow.client(), flow.vip(), target, flow.protocol().number());
-        FlowOrder.AGE.set(command, toJiffies(flow.ageMillis()));
-        FlowOrder.IDLE.set(command, toJiffies(flow.idleMillis()));
+        FlowOrder.AGE.setWord(command, toJiffies(flow.ageMillis()));
+        FlowOrder.IDLE.setWord(command, toJiffies(flow.idleMillis()));
         FlowOrder.OWNER.setByte(command, owner);
         Abi.writeProxy(command, proxyNumber(flow.proxy()));
         FlowOrder.WORK.setByte(command, operation);
@@ -78,20 +75,20 @@ public final class FlowCommandCodec {
         if (flow.splice().isPresent()) {
             Flow.Splice splice = flow.splice().get();
             FlowOrder.ACKNOWLEDGMENT.set(command, Integer.toUnsignedLong(splice.offset()));
-            FlowOrder.SCALES.set(command, splice.scales());
+            FlowOrder.SCALES.setByte(command, splice.scales());
         }
         if (flow.directReturn().isPresent()) {
-            FlowOrder.MODE.set(command, FlowAbi.MODE_DSR);
+            FlowOrder.MODE.setByte(command, FlowAbi.MODE_DSR);
             FlowOrder.TUNNEL.set(command, Tunnel.of(flow.directReturn().get(), target.address()));
-            FlowOrder.SOURCE.set(command, FlowAbi.SOURCE_VIP); // must match dsr_begin() in bpf/mode/dsr.h
+            FlowOrder.SOURCE.setByte(command, FlowAbi.SOURCE_VIP); // must match dsr_begin() in bpf/mode/dsr.h
         }
         if (flow.source().isPresent()) {
             Flow.Peer source = flow.source().get().peer();
             boolean isVip = source.address().equals(flow.vip().address());
-            FlowOrder.MODE.set(
+            FlowOrder.MODE.setByte(
                     command, FlowAbi.MODE_FULL_NAT | (flow.crossesFamilies() ? FlowAbi.MODE_CROSS_FAMILY : 0));
-            FlowOrder.SOURCE.set(command, isVip ? FlowAbi.SOURCE_VIP : sources.number(source.address()));
-            FlowOrder.SOURCE_PORT.set(command, source.port());
+            FlowOrder.SOURCE.setByte(command, isVip ? FlowAbi.SOURCE_VIP : sources.number(source.address()));
+            FlowOrder.SOURCE_PORT.setShort(command, source.port());
         }
     }
 
@@ -105,8 +102,12 @@ public final class FlowCommandCodec {
             cachedNames = latest;
             proxyNumbers = new HashMap<>();
             latest.forEach((number, name) -> proxyNumbers.put(name, number));
+        } else if (proxy.equals(lastProxy)) {
+            return lastProxyNumber;
         }
-        return proxyNumbers.getOrDefault(proxy, UNKNOWN_PROXY);
+        lastProxy = proxy;
+        lastProxyNumber = proxyNumbers.getOrDefault(proxy, UNKNOWN_PROXY);
+        return lastProxyNumber;
     }
 
     private long toJiffies(long millis) {
@@ -114,19 +115,7 @@ public final class FlowCommandCodec {
     }
 
     /** @param now the current time, in jiffies */
-    FlowRecord decode(StoredFlow stored, long now, IntFunction<IpAddress> sources) {
-        Flow.Peer target = stored.target();
-        return new FlowRecord(
-                Protocol.ofNumber(stored.protocol()),
-                stored.client(),
-                stored.vip(),
-                new Endpoint(target.address(), Optional.empty(), target.port()),
-                proxyNames.get().getOrDefault(stored.proxy(), ""),
-                jiffies.millis(Jiffies.elapsed(stored.get(FlowAbi.Flow.CREATED), now)),
-                jiffies.millis(Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now)),
-                stored.splice(),
-                stored.source(sources),
-                Tunnel.directReturn(stored.getByte(FlowAbi.Flow.MODE), stored.tunnel()),
-                CloseFlags.masked(stored.getByte(FlowAbi.Flow.FLAGS)));
+    FlowDecoder decoder(long now, BpfMaps maps) {
+        return new FlowDecoder(jiffies, now, proxyNames.get(), SourceTable.reader(maps));
     }
 }

@@ -17,19 +17,21 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and modifies flows through a BPF program, because direct writes would race with packet processing. Thread-safe.
  */
 public final class FlowCommands implements AutoCloseable {
 
-    private final BpfProgram program;
+    private final BpfObjects objects;
     private final BpfMap state;
     private final MappedArray commands;
+    private @Nullable BpfProgram program;
 
     /** @param objects the loaded programs, which must outlive this object */
     public FlowCommands(BpfObjects objects) {
-        this.program = objects.program(BpfObjects.FLOW_COMMANDS);
+        this.objects = objects;
         this.state = objects.map(MapShape.SHADOW_STATE);
         this.commands = objects.map(MapShape.FLOW_ORDERS).map();
     }
@@ -41,7 +43,8 @@ public final class FlowCommands implements AutoCloseable {
      * @param results receives each item with its {@code enum order_result}
      */
     public <T> Batch<T> batch(BiConsumer<T, byte[]> encoder, ObjIntConsumer<T> results) {
-        return new Batch<>(encoder, (item, response) -> results.accept(item, response[FlowOrder.RESULT.offset()]));
+        return new Batch<>(
+                encoder, (item, bytes, start) -> results.accept(item, bytes[start + FlowOrder.RESULT.offset()]));
     }
 
     public <T> void runAll(List<T> items, BiConsumer<T, byte[]> encoder) {
@@ -76,8 +79,8 @@ public final class FlowCommands implements AutoCloseable {
                             command, key.client(), key.vip(), key.protocol().number());
                     FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_READ);
                 },
-                (_, response) -> {
-                    if (record.loadResponse(response)) {
+                (_, bytes, start) -> {
+                    if (record.loadResponse(bytes, start)) {
                         visitor.accept(record);
                     }
                 });
@@ -99,17 +102,24 @@ public final class FlowCommands implements AutoCloseable {
         if (count < commands.entries()) {
             FlowOrder.WORK.set(commands.value(count), FlowCommandAbi.ORDER_NOTHING);
         }
+        if (program == null) {
+            program = objects.program(BpfObjects.FLOW_COMMANDS);
+        }
         program.run();
         MemorySegment.copy(memory, ValueLayout.JAVA_BYTE, 0, bytes, 0, length);
     }
 
+    private interface ResponseHandler<T> {
+        void accept(T item, byte[] responses, int offset);
+    }
+
     public final class Batch<T> {
         private final BiConsumer<T, byte[]> encoder;
-        private final BiConsumer<T, byte[]> responses;
+        private final ResponseHandler<T> responses;
         private final List<T> items = new ArrayList<>();
         private byte[] buffer = new byte[0];
 
-        private Batch(BiConsumer<T, byte[]> encoder, BiConsumer<T, byte[]> responses) {
+        private Batch(BiConsumer<T, byte[]> encoder, ResponseHandler<T> responses) {
             this.encoder = encoder;
             this.responses = responses;
         }
@@ -139,8 +149,7 @@ public final class FlowCommands implements AutoCloseable {
             }
             FlowCommands.this.run(buffer, count);
             for (int i = 0; i < count; i++) {
-                System.arraycopy(buffer, i * stride, command, 0, stride);
-                responses.accept(items.get(i), command);
+                responses.accept(items.get(i), buffer, i * stride);
             }
             items.clear();
         }

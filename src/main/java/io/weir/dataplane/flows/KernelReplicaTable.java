@@ -10,7 +10,6 @@ import io.weir.dataplane.maps.SourceTable;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.Replicas;
 import io.weir.model.Endpoint;
-import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -21,7 +20,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -198,15 +196,14 @@ public final class KernelReplicaTable implements Replicas {
 
     /** Applies an operation to the flows replicated from one peer. Returns the number changed. */
     private long applyTo(int operation, int owner, Predicate<FlowRecord> filter) {
-        long now = commands.now();
-        IntFunction<IpAddress> addresses = SourceTable.reader(maps);
+        FlowDecoder decoder = codec.decoder(commands.now(), maps);
         long[] changed = {0};
         FlowCommands.Batch<FlowRecord> batch = commands.batch(
                 writer(operation, owner), (_, result) -> changed[0] += result == FlowCommandAbi.ORDER_DONE ? 1 : 0);
         FlowTable.walkRecords(maps.map(MapShape.FLOWS), stored -> {
             if (stored.state() == FlowState.SHADOWED && stored.owner() == owner) {
 
-                FlowRecord flow = codec.decode(stored, now, addresses);
+                FlowRecord flow = decoder.decode(stored);
                 if (filter.test(flow)) {
                     batch.add(flow);
                 }

@@ -7,11 +7,9 @@ import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.host.KernelErrors;
 import io.weir.dataplane.maps.BpfMaps;
 import io.weir.dataplane.maps.Counters;
-import io.weir.dataplane.maps.SourceTable;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.OwnFlows;
 import io.weir.linux.bpf.MapSlices;
-import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -22,7 +20,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
 /** Reads this node's flows for replication to peers. Not thread-safe. */
@@ -57,7 +54,7 @@ public final class OwnFlowTable implements OwnFlows {
             try (Arena arena = Arena.ofConfined()) {
                 return new FlowLookup(maps, arena)
                         .find(flow.client(), flow.vip(), flow.protocol(), OwnFlowTable::isSentToPeers)
-                        .map(stored -> codec.decode(stored, counters.jiffies(), SourceTable.reader(maps)))
+                        .map(stored -> codec.decoder(counters.jiffies(), maps).decode(stored))
                         .filter(FlowRecord::isReplicated);
             }
         });
@@ -103,27 +100,34 @@ public final class OwnFlowTable implements OwnFlows {
     }
 
     private final class SlicedScan implements Scan {
+        /** In a full table, this many slices hold enough flows for one replication frame. */
+        private static final int SLICES_PER_BATCH = 4;
+
+        /** A standby node usually has only replicas, and need not read its whole table to find that out. */
+        private final boolean isEmpty = count() == 0;
+
         private final MapSlices slices = FlowTable.slices(maps.map(MapShape.FLOWS));
         private final StoredFlow stored = new StoredFlow();
 
         @Override
         public boolean next(Consumer<FlowRecord> consumer) {
             return KernelErrors.translate(() -> {
-                if (!slices.hasNext()) {
+                if (isEmpty) {
                     return false;
                 }
-                long now = counters.jiffies();
-                IntFunction<IpAddress> sources = SourceTable.reader(maps);
+                FlowDecoder decoder = codec.decoder(counters.jiffies(), maps);
                 Predicate<StoredFlow> visitor = record -> {
                     if (isSentToPeers(record)) {
-                        FlowRecord flow = codec.decode(record, now, sources);
+                        FlowRecord flow = decoder.decode(record);
                         if (flow.isReplicated()) {
                             consumer.accept(flow);
                         }
                     }
                     return true;
                 };
-                slices.next((key, bucket) -> stored.forEach(key, bucket, visitor));
+                for (int i = 0; i < SLICES_PER_BATCH && slices.hasNext(); i++) {
+                    slices.next((key, bucket) -> stored.forEach(key, bucket, visitor));
+                }
                 return slices.hasNext();
             });
         }

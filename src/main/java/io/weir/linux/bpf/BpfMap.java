@@ -309,8 +309,8 @@ public final class BpfMap extends BpfHandle {
         }
     }
 
-    private static RuntimeException rethrow(Throwable t) {
-        return t instanceof RuntimeException runtime ? runtime : NativeFunction.failed("a map operation", t);
+    static RuntimeException rethrow(Throwable t) {
+        return t instanceof RuntimeException runtime ? runtime : NativeFunction.failed("libbpf", t);
     }
 
     private static int roundUp(int bytes) {

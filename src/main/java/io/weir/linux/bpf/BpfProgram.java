@@ -4,9 +4,11 @@ import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.weir.linux.KernelException;
 import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
 
 /** A loaded BPF program. This object owns a file descriptor for it. */
 public final class BpfProgram extends BpfHandle {
@@ -20,7 +22,7 @@ public final class BpfProgram extends BpfHandle {
     /** The size of the dummy packet for test runs. The kernel refuses to run a TC program without a packet. */
     private static final int PACKET_BYTES = 64;
 
-    private static final NativeFunction RUN = NativeFunction.libbpfInt("bpf_prog_test_run_opts", JAVA_INT, ADDRESS);
+    private static final MethodHandle RUN = NativeFunction.fastHandle("bpf_prog_test_run_opts");
     private static final NativeFunction BY_ID = NativeFunction.libbpfInt("bpf_prog_get_fd_by_id", JAVA_INT);
 
     BpfProgram(int descriptor) {
@@ -47,8 +49,19 @@ public final class BpfProgram extends BpfHandle {
             options.set(JAVA_LONG, 0, OPTIONS_BYTES);
             options.set(ADDRESS, DATA_IN, arena.allocate(PACKET_BYTES, 8));
             options.set(JAVA_INT, DATA_SIZE_IN, PACKET_BYTES);
-            RUN.check("running a program", descriptor(), options);
+            int result = testRun(options);
+            if (result < 0) {
+                throw new KernelException("running a program", result);
+            }
             return options.get(JAVA_INT, RETURN_VALUE);
+        }
+    }
+
+    private int testRun(MemorySegment options) {
+        try {
+            return (int) RUN.invokeExact(descriptor(), options, MemorySegment.NULL, 0L);
+        } catch (Throwable t) {
+            throw BpfMap.rethrow(t);
         }
     }
 
