@@ -80,7 +80,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         this.loaded = loaded;
         this.objects = loaded.objects();
         BpfMap flows = objects.map(MapShape.FLOWS);
-        this.tables = new ConfigTables(objects, () -> FlowTable.sourceNumbers(flows));
+        this.tables = new ConfigTables(objects, loaded.isFirstStart(), () -> FlowTable.sourceNumbers(flows));
         this.counters = new Counters(objects);
         tables.initialize(filter -> {
             if (counters.expiry().flows() > 0) {

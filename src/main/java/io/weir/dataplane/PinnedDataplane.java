@@ -30,7 +30,7 @@ public final class PinnedDataplane implements AutoCloseable {
     private PinnedDataplane(PinDirectory pins, Map<String, BpfMap> maps) {
         this.pins = pins;
         this.maps = maps;
-        this.tables = new ConfigTables(this::map, Set::of);
+        this.tables = new ConfigTables(this::map, false, Set::of);
     }
 
     /** Returns empty if nothing is pinned. Throws if the pins are unreadable or belong to another Weir version. */

@@ -25,12 +25,13 @@ public final class Libbpf {
 
     private static final ScopedValue<StringBuilder> MESSAGES = ScopedValue.newInstance();
     private static final NativeFunction FORMAT =
-            NativeFunction.libc("vsnprintf", JAVA_INT, ADDRESS, JAVA_LONG, ADDRESS, ADDRESS);
+            NativeFunction.libc("vsnprintf", JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG, JAVA_LONG);
 
     static {
         try {
             // The callback's third argument is a va_list, which both x86-64 and arm64 pass as a pointer.
-            FunctionDescriptor signature = FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, ADDRESS);
+            // Pointers are declared as longs, to make the thousands of discarded debug messages cheaper.
+            FunctionDescriptor signature = FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG);
             MethodHandle print = MethodHandles.lookup().findStatic(Libbpf.class, "print", signature.toMethodType());
             MemorySegment callback = Linker.nativeLinker().upcallStub(print, signature, Arena.global());
             NativeFunction.libbpfPointer("libbpf_set_print", ADDRESS).run(callback);
@@ -42,8 +43,8 @@ public final class Libbpf {
     private Libbpf() {}
 
     /** The log callback for libbpf. It must not throw, because an exception in an upcall terminates the JVM. */
-    private static int print(int level, MemorySegment format, MemorySegment arguments) {
-        if (!MESSAGES.isBound() || level > LEVEL_INFO) {
+    private static int print(int level, long format, long arguments) {
+        if (level > LEVEL_INFO || !MESSAGES.isBound()) {
             return 0;
         }
         try (Arena arena = Arena.ofConfined()) {

@@ -31,11 +31,15 @@ public final class ConfigTables implements AutoCloseable {
     private final ProxyTable proxies;
     private final LoadTable loads;
 
+    /** Whether the maps are new and nothing has been written yet. Skipping their scans makes a start faster. */
+    private volatile boolean isEmpty;
+
     private boolean mayHaveUnused;
 
     /** @param sourcesOfFlows returns the indices of the source addresses that are still in use by flows */
-    public ConfigTables(BpfMaps maps, Supplier<Set<Integer>> sourcesOfFlows) {
+    public ConfigTables(BpfMaps maps, boolean isEmpty, Supplier<Set<Integer>> sourcesOfFlows) {
         this.sources = new SourceTable(maps, () -> usedSources(sourcesOfFlows.get()));
+        this.isEmpty = isEmpty;
         this.targets = new TargetTable(maps);
         this.slots = new SlotTable(maps);
         this.services = new ServiceTable(maps, sources);
@@ -56,7 +60,7 @@ public final class ConfigTables implements AutoCloseable {
      * @param addFlows called if the {@link VipFilter} is rebuilt, to add the VIPs of all existing flows to it
      */
     public void initialize(Consumer<VipFilter> addFlows) {
-        guards.initialize(targets.read());
+        guards.initialize(isEmpty ? Map.of() : targets.read());
         sniRoutes.deleteOrphans();
         removeUnused(false);
         if (settings.vipFilter().matchesAll()) {
@@ -112,23 +116,24 @@ public final class ConfigTables implements AutoCloseable {
     }
 
     public Image read(Map<String, Image.Hook> hooks) {
-        Map<Image.GroupKey, Image.Slice> groups = slots.groups();
+        Map<Image.GroupKey, Image.Slice> groups = isEmpty ? Map.of() : slots.groups();
         Map<Image.Slice, Image.Slots> contents = new HashMap<>();
         groups.values().forEach(slice -> contents.computeIfAbsent(slice, slots::slots));
         Map<Image.Match, Image.Route> routes = new HashMap<>(services.routes());
         routes.putAll(sniRoutes.read());
         return new Image(
-                targets.read(),
+                isEmpty ? Map.of() : targets.read(),
                 contents,
                 groups,
                 services.services(),
                 routes,
-                ports.read(),
+                isEmpty ? Map.of() : ports.read(),
                 hooks,
-                settings.parameters().with(guards.links(), loads.limits(), retiring.read()));
+                settings.parameters().with(guards.links(), isEmpty ? Map.of() : loads.limits(), retiring.read()));
     }
 
     public void apply(Write write) {
+        isEmpty = false;
         switch (write) {
             case Write.PutTarget put -> {
                 connections.cleanUp();

@@ -123,7 +123,8 @@ final class ListenerPorts {
         Set<Integer> targets = image.targets().keySet();
         int[] bits = new int[PORTS + 1];
         image.ports().forEach((port, flags) -> bits[port] = (flags & PortBits.LISTENER) == 0 ? 0 : flags);
-        for (int first = 1; first < PORTS; first++) {
+        int highest = image.ports().keySet().stream().max(Integer::compare).orElse(0);
+        for (int first = 1; first <= highest; first++) {
             // Adjacent ports may belong to separate listeners. Merge them only if their block of 1,024 ports is known
             // to contain a port range.
             boolean inRange = (image.parameters().ranges() >>> first / PORTS_PER_BLOCK & 1) != 0;
