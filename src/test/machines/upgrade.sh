@@ -73,7 +73,7 @@ await "one has the VIP" one_active
 order=(lb-1 lb-2)
 ! has_vip lb-1 || order=(lb-2 lb-1)
 
-coproc CLIENT { program client Connections; }
+coproc CLIENT { program client ClientProcess; }
 ask() {
     local answer
     echo "$*" >&"${CLIENT[1]}"
