@@ -65,7 +65,7 @@ abstract class DashboardAccessibilityCases {
             page.open();
             browser.await("the events are shown", "document.querySelector('#event-list li')");
             assertThat(browser.run(contrastScript)).as("dark: " + dark).isEmpty();
-            browser.run(row("10.0.0.1") + ".querySelector('button').click()");
+            DashboardPage.clickWhenEnabled(browser, row("10.0.0.1"), "button:first-child");
             browser.await("the dialog is open", "document.querySelector('#confirm').open");
             assertThat(browser.run(contrastScript)).as("dark: " + dark).isEmpty();
             browser.saveScreenshot(dark ? "question-dark" : "question");

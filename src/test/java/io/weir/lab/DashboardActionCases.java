@@ -74,8 +74,14 @@ abstract class DashboardActionCases {
     }
 
     private void openWeightDialog(String row) {
-        browser.run(row
-                + ".querySelector('button:last-child').click(); document.querySelector('#confirm-weight').value = ''");
+        DashboardPage.clickWhenEnabled(browser, row, "button:last-child");
+        browser.run("document.querySelector('#confirm-weight').value = ''");
+    }
+
+    private void focusDrainButton(String row) {
+        browser.await(
+                "the button has the focus",
+                "(button => (button.focus(), button === document.activeElement))(" + row + ".querySelector('button'))");
     }
 
     private void submitWeight(String weight) {
@@ -86,7 +92,7 @@ abstract class DashboardActionCases {
     @Test
     void a_target_can_be_drained_and_undrained_with_the_keyboard() {
         page.open();
-        browser.run(row("10.0.0.3") + ".querySelector('button').focus()");
+        focusDrainButton(row("10.0.0.3"));
         browser.press(ENTER);
         browser.await("the dialog is open", "document.querySelector('#confirm').open");
         assertThat(browser.text("#confirm"))
@@ -99,7 +105,7 @@ abstract class DashboardActionCases {
         assertThat(page.fixture().operations.status().conditions().drains()).hasSize(1);
         assertThat(browser.text("#drains")).contains("10.0.0.3:8080 in web", "0 connections left");
 
-        browser.run(row("10.0.0.3") + ".querySelector('button').focus()");
+        focusDrainButton(row("10.0.0.3"));
         browser.press(ENTER + TAB + ENTER);
         browser.await("the target is undrained", row("10.0.0.3") + ".innerText.includes('Not checked')");
         assertThat(browser.consoleErrors()).isEmpty();
@@ -114,6 +120,7 @@ abstract class DashboardActionCases {
                             :default-target {:ip "10.0.0.1" :port 8080}}]}
                 """));
         page.open();
+        browser.await("the buttons are enabled", "document.querySelector('#target-table tbody button:enabled')");
         browser.click("#target-table tbody button");
         assertThat(browser.text("#confirm")).contains("Drain 10.0.0.1:8080 in web?", "also in api");
         browser.click("#confirm-everywhere");

@@ -140,10 +140,7 @@ abstract class DashboardCases {
     private static Endpoint drainBusyTarget(ControlSite control, Browser browser) throws IOException {
         try (EchoClient connection = control.open()) {
             Endpoint target = control.target(connection.request().equals("web1") ? 1 : 2);
-            browser.run(
-                    "[...document.querySelectorAll('#target-table tbody tr')]"
-                            + ".find(row => row.innerText.includes(arguments[0])).querySelector('button').click()",
-                    target.toString());
+            DashboardPage.clickWhenEnabled(browser, DashboardPage.row(target.toString()), "button:first-child");
             browser.click("#confirm-yes");
             browser.await(
                     "the drain waits for one connection",

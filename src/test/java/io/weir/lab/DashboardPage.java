@@ -52,4 +52,12 @@ final class DashboardPage {
         return "[...document.querySelectorAll('#target-table tbody tr')].find(row => row.innerText.includes('" + target
                 + "'))";
     }
+
+    /** Clicks a button in a target's row. Waits first, because the page disables its buttons while its data is stale. */
+    static void clickWhenEnabled(Browser browser, String row, String selector) {
+        browser.await(
+                "the button is enabled",
+                "(button => (button?.click(), button))(" + row + ".querySelector(arguments[0]))",
+                selector + ":enabled");
+    }
 }
