@@ -37,8 +37,7 @@ public record TrialLoad(List<String> fatalErrors, List<String> warnings) {
             return new TrialLoad(List.of(), List.of());
         }
         return KernelErrors.translate(() -> {
-            try (BpfObjects objects =
-                    BpfObjects.startLoading(files, SMALLEST, Map.of(), List.of(BpfObjects.FLOW_COMMANDS))) {
+            try (BpfObjects objects = BpfObjects.startLoading(files, SMALLEST, Map.of())) {
                 return of(desired, objects);
             }
         });
@@ -54,9 +53,7 @@ public record TrialLoad(List<String> fatalErrors, List<String> warnings) {
                 .filter(proxy -> !proxy.sniRoutes().isEmpty())
                 .map(Proxy::name)
                 .toList();
-        List<String> required = new ArrayList<>(objects.requiredPrograms());
-        required.add(BpfObjects.FLOW_COMMANDS);
-        List<String> fatalErrors = new ArrayList<>(refusals(objects, required, "weir cannot start"));
+        List<String> fatalErrors = new ArrayList<>(refusals(objects, objects.requiredPrograms(), "weir cannot start"));
         List<String> warnings = new ArrayList<>();
         if (mode == XdpMode.AUTO) {
             warnings.addAll(refusals(objects, xdp, "interfaces use TC instead of XDP, which is slower"));

@@ -9,7 +9,6 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Collects opened and closed flows for one frame. Listeners and targets are written once, and each flow refers to them
@@ -50,8 +49,6 @@ final class ChangesWriter {
     private final Function<Listener, Integer> appendListener = this::append;
     private final Function<Endpoint, Integer> appendTarget = this::append;
 
-    private @Nullable Listener lastListener;
-    private int lastListenerIndex;
     private int flowCount;
     private byte version = FlowFrameWriter.VERSION;
 
@@ -60,11 +57,10 @@ final class ChangesWriter {
         // Hand-written because it runs for every flow, and a record's generated equals() is slow without the C2 JIT.
         @Override
         public boolean equals(Object other) {
-            return other instanceof Listener that && matches(that.protocol, that.vip, that.proxy);
-        }
-
-        boolean matches(Protocol otherProtocol, Flow.Peer otherVip, String otherProxy) {
-            return protocol == otherProtocol && vip.equals(otherVip) && proxy.equals(otherProxy);
+            return other instanceof Listener that
+                    && protocol == that.protocol
+                    && vip.equals(that.vip)
+                    && proxy.equals(that.proxy);
         }
 
         @Override
@@ -91,7 +87,8 @@ final class ChangesWriter {
         if (bytes() > MAX_BYTES - 512) {
             return false;
         }
-        int listener = listenerIndex(flow);
+        int listener =
+                listeners.computeIfAbsent(new Listener(flow.protocol(), flow.vip(), flow.proxy()), appendListener);
         int target = targets.computeIfAbsent(flow.target(), appendTarget);
         DirectReturn direct = flow.directReturn().orElse(null);
         int flags = (open ? 0 : CLOSED)
@@ -100,9 +97,9 @@ final class ChangesWriter {
                 | (direct != null ? DIRECT : 0)
                 | (direct != null && direct.isTunnel() ? TUNNEL : 0)
                 | (flow.closeFlags().isEmpty() ? 0 : CLOSE_FLAGS);
-        flowBytes.put((byte) flags).putInt(listener << 16 | target);
+        flowBytes.put((byte) flags).putShort((short) listener).putShort((short) target);
         write(flowBytes, flow.client());
-        flowBytes.putLong(clampU32(flow.ageMillis()) << 32 | clampU32(flow.idleMillis()));
+        flowBytes.putInt(clampU32(flow.ageMillis())).putInt(clampU32(flow.idleMillis()));
         if (flow.splice().isPresent()) {
             Flow.Splice splice = flow.splice().get();
             flowBytes.putInt(splice.offset()).put((byte) splice.scales());
@@ -121,14 +118,6 @@ final class ChangesWriter {
         return true;
     }
 
-    private int listenerIndex(FlowRecord flow) {
-        if (lastListener == null || !lastListener.matches(flow.protocol(), flow.vip(), flow.proxy())) {
-            lastListener = new Listener(flow.protocol(), flow.vip(), flow.proxy());
-            lastListenerIndex = listeners.computeIfAbsent(lastListener, appendListener);
-        }
-        return lastListenerIndex;
-    }
-
     /** Returns the frame and clears the writer. */
     byte[] finish(FlowFrame.Head head) {
         ByteBuffer frame = FlowFrameWriter.header(FlowFrameType.CHANGES, head, bytes() - FlowFrameWriter.HEAD_BYTES);
@@ -141,7 +130,6 @@ final class ChangesWriter {
     }
 
     void clear() {
-        lastListener = null;
         listeners.clear();
         targets.clear();
         listenerBytes.clear();
@@ -181,7 +169,7 @@ final class ChangesWriter {
         return address.family() == IpAddress.Family.V6 ? V6 : 0;
     }
 
-    private static long clampU32(long millis) {
-        return Math.min(Math.max(millis, 0), 0xffff_ffffL);
+    private static int clampU32(long millis) {
+        return (int) Math.clamp(millis, 0, 0xffff_ffffL);
     }
 }

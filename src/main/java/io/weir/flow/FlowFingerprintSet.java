@@ -18,6 +18,7 @@ import java.util.stream.IntStream;
 final class FlowFingerprintSet {
 
     private static final int MIN_SLOTS = 1024;
+    private static final int MAX_GROWTH = 16;
 
     /** Kept small, so that the memory pages of all prefetched slots fit into the TLB. */
     private static final int PREFETCH_BATCH = 64;
@@ -37,8 +38,10 @@ final class FlowFingerprintSet {
     private int size;
     private long generation;
 
-    /** Whether the set was empty when this mark-and-sweep cycle began. If so, {@link #sweep} has nothing to do. */
+    /** Whether the set was empty when this mark-and-sweep cycle began. If so, no flow can be stale. */
     private boolean beganEmpty;
+
+    private int expectedLength;
 
     private final int[] counts = new int[FlowFingerprint.BUCKETS];
     private final long[] sums = new long[FlowFingerprint.BUCKETS];
@@ -61,18 +64,6 @@ final class FlowFingerprintSet {
             fingerprints[i] = of(flows.get(i));
         }
         return fingerprints;
-    }
-
-    /** Grows or shrinks the table to fit this many flows. One large step is cheaper than repeated doubling. */
-    void resizeFor(long count) {
-        int length = Math.max(MIN_SLOTS, Integer.highestOneBit((int) (Math.max(count, size) * 4 / 3)) * 2);
-        if (length != slots.length) {
-            resize(length);
-        }
-    }
-
-    boolean hasRoomFor(int more) {
-        return size + more <= slots.length / 4 * 3;
     }
 
     /** Prefetches the next few slots into the CPU cache. Call it on every loop iteration. */
@@ -113,9 +104,22 @@ final class FlowFingerprintSet {
             flagged.clear(slot);
         }
         sums[FlowFingerprint.bucket(fingerprint)] ^= before ^ fingerprint;
-        if (!hasRoomFor(0)) {
-            resize(slots.length * 2);
+        if (size > slots.length / 4 * 3) {
+            resize(grownLength());
         }
+    }
+
+    /** While an empty set is being filled, the table grows in a few large steps, because each step rehashes it. */
+    private int grownLength() {
+        int length = beganEmpty ? expectedLength : 0;
+        while (length / MAX_GROWTH > slots.length) {
+            length /= MAX_GROWTH;
+        }
+        return Math.max(length, slots.length * 2);
+    }
+
+    private static int lengthFor(long flows) {
+        return Integer.highestOneBit(Math.clamp(flows, MIN_SLOTS / 2, 1 << 27) * 4 / 3) * 2;
     }
 
     /**
@@ -153,7 +157,7 @@ final class FlowFingerprintSet {
             return;
         }
         clear(slot);
-        if (slots.length > MIN_SLOTS && size < slots.length / 8) {
+        if (!beganEmpty && slots.length > MIN_SLOTS && size < slots.length / 8) {
             resize(slots.length / 2);
         }
     }
@@ -167,8 +171,13 @@ final class FlowFingerprintSet {
         Arrays.fill(sums, 0);
     }
 
-    /** Starts a mark-and-sweep cycle by unmarking all flows. An unfinished cycle is abandoned. */
-    void beginMark() {
+    /**
+     * Starts a mark-and-sweep cycle by unmarking all flows. An unfinished cycle is abandoned.
+     *
+     * @param maxFlows the most flows that the caller expects to add; it only affects how the table grows
+     */
+    void beginMark(long maxFlows) {
+        expectedLength = lengthFor(maxFlows);
         for (int slot = 0; slot < slots.length; slot++) {
             if (slots.get(slot) != 0) {
                 slots.set(slot, slots.get(slot) & ~GENERATION_BIT | generation);
@@ -184,6 +193,10 @@ final class FlowFingerprintSet {
      */
     int sweep(BitSet buckets) {
         if (beganEmpty) {
+            beganEmpty = false;
+            if (lengthFor(size) < slots.length) {
+                resize(lengthFor(size));
+            }
             return 0;
         }
         int before = size;

@@ -31,11 +31,10 @@ final class FlowFrameReader {
 
     private static int versionOf(FlowFrame frame) {
         List<FlowFrame.Change> all = frame instanceof FlowFrame.Changes changes ? changes.changes() : List.of();
-        int version = FlowFrameWriter.VERSION;
-        for (int i = 0; i < all.size(); i++) {
-            version = Math.max(version, FlowFrameWriter.versionFor(all.get(i).flow()));
-        }
-        return version;
+        return all.stream()
+                .mapToInt(change -> FlowFrameWriter.versionFor(change.flow()))
+                .max()
+                .orElse(FlowFrameWriter.VERSION);
     }
 
     private static FlowFrame body(FlowFrameType type, ByteBuffer frame) {

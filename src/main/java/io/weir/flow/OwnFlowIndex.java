@@ -64,9 +64,9 @@ final class OwnFlowIndex {
     }
 
     /** Starts a scan of the flow table. {@link #endScan} will remove the flows that the scan does not find. */
-    void beginScan() {
-        flows.beginMark();
-        byKind.values().forEach(FlowFingerprintSet::beginMark);
+    void beginScan(long maxFlows) {
+        flows.beginMark(maxFlows);
+        byKind.values().forEach(ofKind -> ofKind.beginMark(maxFlows));
     }
 
     void put(FlowRecord flow, long fingerprint) {

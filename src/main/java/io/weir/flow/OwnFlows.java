@@ -14,6 +14,7 @@ public interface OwnFlows {
     /** Starts sending keepalive probes on all idle TCP flows, to find those that have closed. */
     void probeIdle();
 
+    /** Returns an upper bound for the number of flows. It includes recently closed flows, but no replicas. */
     long count();
 
     /**

@@ -43,9 +43,6 @@ final class ReplicatedFlows {
     /** Replicated flows are reassigned to another peer in batches of this size, because there may be millions. */
     private static final int HAND_OVER_BATCH = 1024;
 
-    /** The factor by which the set of hashes grows during the first sync. The peer does not announce its flow count. */
-    private static final int SYNC_GROWTH = 16;
-
     private final NodeId owner;
     private final Replicas replicas;
     private final FlowOwners owners;
@@ -56,7 +53,6 @@ final class ReplicatedFlows {
 
     private BucketRequests requests = new BucketRequests();
     private BitSet syncBuckets = new BitSet();
-    private boolean isFirstSync;
 
     /** Whether the flow table may still hold replicas from an earlier session with this peer. */
     private boolean hasOldReplicas;
@@ -137,10 +133,9 @@ final class ReplicatedFlows {
 
     void onBegin(BitSet buckets) {
         syncBuckets = buckets;
-        isFirstSync = flows.size() == 0;
         requests.onResent(buckets);
         flows.unflag(buckets);
-        flows.beginMark();
+        flows.beginMark(replicas.capacity());
     }
 
     /**
@@ -150,10 +145,6 @@ final class ReplicatedFlows {
      */
     void onEnd(boolean isFullSync, long now) {
         int removed = flows.sweep(syncBuckets);
-        if (isFirstSync) {
-            isFirstSync = false;
-            flows.resizeFor(flows.size());
-        }
         if ((removed > 0 || hasOldReplicas || hasNewTable()) && !hasUnreported) {
             hasUnreported = true;
             unreportedSince = now;
@@ -241,9 +232,6 @@ final class ReplicatedFlows {
     /** @param delayMillis the time that the changes spent in transit */
     void apply(List<Change> changes, long delayMillis, long now) {
         long maxTracked = maxTracked();
-        if (isFirstSync && !flows.hasRoomFor(changes.size()) && flows.size() < replicas.capacity()) {
-            flows.resizeFor(Math.min(replicas.capacity(), (long) SYNC_GROWTH * (flows.size() + changes.size())));
-        }
         long[] fingerprints = flows.of(MappedList.of(changes, Change::flow));
         List<FlowRecord> open = new ArrayList<>(changes.size());
         List<FlowRecord> conflicts = new ArrayList<>();

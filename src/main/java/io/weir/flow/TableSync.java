@@ -14,10 +14,7 @@ final class TableSync implements AutoCloseable {
     private long lastBatchAt;
 
     TableSync(OwnFlows own, OwnFlowIndex index, List<OutgoingStream> peers, long now) {
-        index.beginScan();
-        if (index.flows().size() == 0) {
-            index.flows().resizeFor(own.count());
-        }
+        index.beginScan(own.count());
         peers.forEach(peer -> peer.beginScan(now));
         this.walk = own.scan();
         this.index = index;

@@ -43,9 +43,11 @@ class FlowFingerprintSetTest {
             FlowFingerprintSet flows = new FlowFingerprintSet(SECRET);
             Map<Integer, Long> map = new HashMap<>();
             int range = 1 + random.nextInt(5_000);
+            flows.beginMark(random.nextLong(1L << random.nextInt(63)));
+            int endOfSync = random.nextInt(10_000);
             for (int i = 0; i < 10_000; i++) {
-                if (random.nextInt(1_000) == 0) {
-                    flows.resizeFor(random.nextInt(1 << random.nextInt(18)));
+                if (i == endOfSync) {
+                    assertThat(flows.sweep(OwnFlowIndex.ALL)).isZero();
                 }
                 int number = random.nextInt(range);
                 FlowRecord flow = Flows.withTarget(Flows.numbered(number), "10.1.0." + (1 + random.nextInt(2)) + ":80");
@@ -122,9 +124,9 @@ class FlowFingerprintSetTest {
                     flows.put(flow);
                 }
                 kept.clear();
-                flows.beginMark();
+                flows.beginMark(0);
                 if (random.nextBoolean()) {
-                    flows.beginMark(); // restarting the mark phase must discard the earlier marks
+                    flows.beginMark(0); // restarting the mark phase must discard the earlier marks
                 }
                 for (long flow : all) {
                     boolean marked = random.nextBoolean();

@@ -70,10 +70,10 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
         };
     }
 
-    // The next accessors do not check the field's width. That makes them short enough for the C1 compiler to inline.
+    // Accessors for a fixed width, such as getU32 and setByte, are short enough for the C1 compiler to inline.
 
-    public int getWord(byte[] bytes, int struct) {
-        return swapIfNeeded((int) INTS.get(bytes, struct + offset));
+    long getU32(byte[] bytes, int struct) {
+        return swapIfNeeded((int) INTS.get(bytes, struct + offset)) & 0xffffffffL;
     }
 
     /** Reads the 8 bytes that start at this field, without swapping them. */
@@ -89,7 +89,7 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
         SHORTS.set(struct, offset, swapIfNeeded((short) value));
     }
 
-    public void setWord(byte[] struct, long value) {
+    public void setU32(byte[] struct, long value) {
         INTS.set(struct, offset, swapIfNeeded((int) value));
     }
 

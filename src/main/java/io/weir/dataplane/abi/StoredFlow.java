@@ -97,12 +97,12 @@ public final class StoredFlow {
                 && targetFamily(getByte(FlowAbi.Flow.MODE), tunnel()) == IpAddress.Family.V4;
     }
 
-    /** Returns the VIP, its port, the protocol and the family as one number, for comparisons. */
+    /** Returns the VIP, its port, the protocol and the family as one number. It is unique only for IPv4. */
     public long rawVip() {
         return FlowAbi.Flow.VIP.getRaw(bucket, recordOffset);
     }
 
-    /** Returns the target's address, port and index as one number, for comparisons. */
+    /** Returns the target's address, port and index as one number. It is unique only for IPv4. */
     public long rawTarget() {
         return FlowAbi.Flow.ADDRESS.getRaw(bucket, recordOffset);
     }
@@ -114,7 +114,7 @@ public final class StoredFlow {
 
     private IpAddress address(IpAddress.Family family, Field v4Field, Field v6Field) {
         if (family == IpAddress.Family.V4) {
-            return new IpAddress(IpAddress.Family.V4, 0, getWord(v4Field));
+            return new IpAddress(IpAddress.Family.V4, 0, getU32(v4Field));
         }
         int secondSlot =
                 recordOffset | SLOTS.width(); // an IPv6 record fills two slots; the second has the full addresses
@@ -155,7 +155,7 @@ public final class StoredFlow {
     }
 
     public Optional<Flow.Splice> splice() {
-        return splice((int) getWord(FlowAbi.Flow.ACKNOWLEDGMENT), getByte(FlowAbi.Flow.SCALES));
+        return splice((int) getU32(FlowAbi.Flow.ACKNOWLEDGMENT), getByte(FlowAbi.Flow.SCALES));
     }
 
     /**
@@ -204,8 +204,8 @@ public final class StoredFlow {
     }
 
     /** Reads a 4-byte field, faster than {@link #get}. */
-    public long getWord(Field field) {
-        return field.getWord(bucket, recordOffset) & 0xffffffffL;
+    public long getU32(Field field) {
+        return field.getU32(bucket, recordOffset);
     }
 
     /** Unlike {@link #get}, this method is short enough for the C1 compiler to inline. */

@@ -16,7 +16,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** Converts between replicated flows and the data path's commands and records. Not thread-safe. */
+/** Converts replicated flows to the data path's commands. See also {@link FlowDecoder}. Not thread-safe. */
 public final class FlowCommandCodec {
 
     /** Caps a flow's age well below 2^31 jiffies, where 32-bit time comparisons overflow. */
@@ -56,7 +56,7 @@ public final class FlowCommandCodec {
     /** The caller must zero {@code command} first, because an IPv4 address fills only part of the field. */
     private static void writeAddress(byte[] command, Field field, IpAddress address) {
         if (address.family() == IpAddress.Family.V4) {
-            field.setWord(command, address.low());
+            field.setU32(command, address.low());
         } else {
             System.arraycopy(address.bytes(), 0, command, field.offset(), field.size());
         }
@@ -66,8 +66,8 @@ public final class FlowCommandCodec {
         Flow.Peer target = new Flow.Peer(flow.target().address(), flow.target().port());
         writeEndpoints(
                 command, flow.client(), flow.vip(), target, flow.protocol().number());
-        FlowOrder.AGE.setWord(command, toJiffies(flow.ageMillis()));
-        FlowOrder.IDLE.setWord(command, toJiffies(flow.idleMillis()));
+        FlowOrder.AGE.setU32(command, toJiffies(flow.ageMillis()));
+        FlowOrder.IDLE.setU32(command, toJiffies(flow.idleMillis()));
         FlowOrder.OWNER.setByte(command, owner);
         Abi.writeProxy(command, proxyNumber(flow.proxy()));
         FlowOrder.WORK.setByte(command, operation);

@@ -17,21 +17,19 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and modifies flows through a BPF program, because direct writes would race with packet processing. Thread-safe.
  */
 public final class FlowCommands implements AutoCloseable {
 
-    private final BpfObjects objects;
+    private final BpfProgram program;
     private final BpfMap state;
     private final MappedArray commands;
-    private @Nullable BpfProgram program;
 
     /** @param objects the loaded programs, which must outlive this object */
     public FlowCommands(BpfObjects objects) {
-        this.objects = objects;
+        this.program = objects.program(BpfObjects.FLOW_COMMANDS);
         this.state = objects.map(MapShape.SHADOW_STATE);
         this.commands = objects.map(MapShape.FLOW_ORDERS).map();
     }
@@ -101,9 +99,6 @@ public final class FlowCommands implements AutoCloseable {
         MemorySegment.copy(bytes, 0, memory, ValueLayout.JAVA_BYTE, 0, length);
         if (count < commands.entries()) {
             FlowOrder.WORK.set(commands.value(count), FlowCommandAbi.ORDER_NOTHING);
-        }
-        if (program == null) {
-            program = objects.program(BpfObjects.FLOW_COMMANDS);
         }
         program.run();
         MemorySegment.copy(memory, ValueLayout.JAVA_BYTE, 0, bytes, 0, length);

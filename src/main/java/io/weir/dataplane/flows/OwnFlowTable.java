@@ -104,7 +104,7 @@ public final class OwnFlowTable implements OwnFlows {
         private static final int SLICES_PER_BATCH = 4;
 
         /** A standby node usually has only replicas, and need not read its whole table to find that out. */
-        private final boolean isEmpty = count() == 0;
+        private final boolean hasNoOwnFlows = count() == 0;
 
         private final MapSlices slices = FlowTable.slices(maps.map(MapShape.FLOWS));
         private final StoredFlow stored = new StoredFlow();
@@ -112,7 +112,7 @@ public final class OwnFlowTable implements OwnFlows {
         @Override
         public boolean next(Consumer<FlowRecord> consumer) {
             return KernelErrors.translate(() -> {
-                if (isEmpty) {
+                if (hasNoOwnFlows) {
                     return false;
                 }
                 FlowDecoder decoder = codec.decoder(counters.jiffies(), maps);

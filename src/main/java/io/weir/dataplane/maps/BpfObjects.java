@@ -54,7 +54,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
     private static final String XDP_OBJECT = "weir_xdp";
 
     /** The BPF objects whose programs are loaded on demand. Loading is slow, and a host needs only a few of them. */
-    private static final Set<String> ON_DEMAND = Set.of(XDP_OBJECT, HELLO_OBJECT, FLOW_COMMANDS);
+    private static final Set<String> ON_DEMAND = Set.of(XDP_OBJECT, HELLO_OBJECT);
 
     private static final Set<Integer> TEMPORARY_ERRORS = Set.of(Errno.EAGAIN, Errno.ENOMEM, Errno.EBUSY);
     private static final long FIRST_PAUSE_NANOS = 1_000_000L;
@@ -65,7 +65,6 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
     private final Map<String, BpfMap> maps = new ConcurrentHashMap<>();
     private final Map<String, CompletableFuture<BpfProgram>> programs = new HashMap<>();
     private final Map<String, String> loadErrors = new HashMap<>();
-    private final CompletableFuture<Void> mapsCreated = new CompletableFuture<>();
     private final Object openLock = new Object();
     private final ObjectFiles files;
     private final Sizes sizes;
@@ -80,21 +79,15 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
      * Creates the maps, and starts loading the programs in the background.
      *
      * @param existing maps to use instead of new ones; the caller closes them
-     * @param optional the programs to load besides the required ones
      */
-    public static BpfObjects startLoading(
-            ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing, List<String> optional) {
+    public static BpfObjects startLoading(ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing) {
         BpfObjects objects = new BpfObjects(files, sizes);
         try {
             existing.forEach((name, map) -> objects.maps.put(name, map.duplicate()));
-            // Other threads parse the object files while the kernel zeroes the maps for this thread.
-            optional.forEach(objects::loadAsync);
-            objects.requiredPrograms().forEach(objects::loadAsync);
             objects.createMaps(Abi.maps());
-            objects.mapsCreated.complete(null);
+            objects.requiredPrograms().forEach(objects::preload);
             return objects;
         } catch (RuntimeException e) {
-            objects.mapsCreated.completeExceptionally(e);
             objects.close();
             throw e;
         }
@@ -243,9 +236,8 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
 
     private BpfProgram loadProgram(String objectName, String name, UnaryOperator<byte[]> patch) {
         try (BpfObject object = open(objectName, patch)) {
-            programs(objectName).forEach(program -> object.program(program).autoload(program.equals(name)));
-            mapsCreated.join();
             shareWith(object);
+            programs(objectName).forEach(program -> object.program(program).autoload(program.equals(name)));
             object.load();
             return object.program(name).loaded();
         }

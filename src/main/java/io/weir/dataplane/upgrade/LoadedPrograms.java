@@ -25,7 +25,7 @@ import java.util.function.Consumer;
  * The loaded BPF programs and their maps. Maps that an earlier process pinned are reused if their layout and size fit.
  *
  * @param jiffies the tick rate of the BPF clock
- * @param isFirstStart whether no earlier process left any maps, so that all maps start out empty
+ * @param isFirstStart true if all maps are new and empty, because no earlier process left any
  * @param summary a log line that says which maps were reused and how many flows were copied
  */
 public record LoadedPrograms(
@@ -75,19 +75,16 @@ public record LoadedPrograms(
             if (mayResize) {
                 adopted.keySet().removeAll(mapsToReplace(current.maps(), sizes));
             }
-            boolean isFirstStart = opened.stream().allMatch(set -> set.maps().isEmpty());
-            List<String> programs =
-                    new ArrayList<>(ModeChoice.programs(options.listenInterfaces(), settings.xdpMode()));
-            // Copying and replicating flows need this program at once. Other uses load it on demand.
-            if (!isFirstStart || sizes.maxReplicas() > 0) {
-                programs.add(BpfObjects.FLOW_COMMANDS);
-            }
-            BpfObjects objects = BpfObjects.startLoading(options.files(), sizes, adopted, programs);
+            BpfObjects objects = BpfObjects.startLoading(options.files(), sizes, adopted);
             try {
+                // Start loading the XDP programs now, so that the verifier runs while the rest of the node starts.
+                ModeChoice.programs(options.listenInterfaces(), settings.xdpMode())
+                        .forEach(objects::preload);
+                boolean isFirstStart =
+                        opened.stream().allMatch(set -> set.maps().isEmpty());
                 if (!isFirstStart) {
                     // Wait for the verifier now. If it rejects a program, the running data path is still untouched.
                     objects.awaitPrograms();
-                    objects.program(BpfObjects.FLOW_COMMANDS);
                 }
                 Attachments attachments = new Attachments(record, options.kind(), objects);
                 try (Takeover takeover = new Takeover(sets, objects, sizes, attachments, options)) {
