@@ -195,6 +195,9 @@ struct flow {
 	__u8 scales;
 };
 WEIR_ASSERT_SIZE(struct flow, 64);
+_Static_assert(__builtin_offsetof(struct flow, family) == __builtin_offsetof(struct flow, vip) + 7 &&
+		       __builtin_offsetof(struct flow, target) == __builtin_offsetof(struct flow, address) + 6,
+	       "lookups and StoredFlow.java read the VIP's fields and the target's fields as one word each");
 
 /*
  * Bits of flow.answered. They record what happened during the handshake. If the handshake times out and no bit is set,
