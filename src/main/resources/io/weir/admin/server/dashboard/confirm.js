@@ -10,6 +10,10 @@ let pending = null;
 /** @param done called after a successful change */
 export function start(done) {
   byId('confirm-no').addEventListener('click', () => byId('confirm').close());
+  // A request that has been sent cannot be cancelled. Keep the dialog open, so that it can show a failure.
+  byId('confirm').addEventListener('close', () => {
+    if (byId('confirm-no').disabled) byId('confirm').showModal();
+  });
   byId('confirm-form').addEventListener('submit', (event) => {
     event.preventDefault();
     submitChange(done);
@@ -65,11 +69,15 @@ function fillDrainDialog(row, action, rows) {
   setText(byId('confirm-yes'), isDrain ? 'Drain' : 'Undrain');
 }
 
+function setBusy(isBusy) {
+  byId('confirm-yes').disabled = isBusy;
+  byId('confirm-no').disabled = isBusy;
+}
+
 async function submitChange(done) {
   const { row, action } = pending;
   const everywhere = byId('confirm-everywhere').checked;
-  const button = byId('confirm-yes');
-  button.disabled = true;
+  setBusy(true);
   try {
     if (action === 'weigh') {
       await setWeight(row, byId('confirm-weight').valueAsNumber);
@@ -84,6 +92,6 @@ async function submitChange(done) {
   } catch (error) {
     setText(byId('confirm-error'), error instanceof UnreachableError ? `The node ${error.message}. Check whether the change was applied.` : `The change failed: ${error.message}`);
   } finally {
-    button.disabled = false;
+    setBusy(false);
   }
 }
