@@ -19,7 +19,7 @@ public interface PinnedNode {
     /** Removes the data path, and lists the removed items. Needs {@code force} if this host holds VIPs. */
     List<String> detach(boolean force);
 
-    StatusView status();
+    PinnedStatusView status();
 
     /** Visits the connections of the flow table until the visitor returns false. */
     void connections(BiPredicate<Flow, Optional<TranslatedSource>> visitor);

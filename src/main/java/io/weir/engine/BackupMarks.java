@@ -9,10 +9,7 @@ import io.weir.model.TargetSource;
 import java.util.List;
 import java.util.Set;
 
-/**
- * Records which targets are backups according to DNS SRV records. The marks are stored in a wrapper around the target
- * list, because a new field in {@link TargetStatus} would break the public API.
- */
+/** Marks the targets that are backups because of their SRV priority. See {@link AnnotatedList} for the storage. */
 public final class BackupMarks {
 
     private BackupMarks() {}

@@ -29,8 +29,8 @@ import java.util.RandomAccess;
  * </pre>
  *
  * <p>Copy such a record only with its {@code with} methods, because calling its constructor with a different list loses
- * the hidden fields. {@code HiddenFieldsTest} enforces this. The list's {@code equals} ignores notes, so each record
- * compares its notes itself. A note holds only values of the Java API, never internal data.
+ * the hidden fields. {@code HiddenFieldsTest} enforces this. The list's {@code equals} ignores notes, so the
+ * configuration records compare their notes themselves. A note holds only values of the Java API, never internal data.
  */
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 

@@ -18,7 +18,11 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
         return new BgpStatus(AnnotatedList.of(vips, List.copyOf(sources), List.of()), sessions, trouble);
     }
 
-    /** Returns the BGP routes to the source NAT addresses. */
+    public BgpStatus withTrouble(Optional<String> error) {
+return new BgpStatus(vips, sessions, error);
+}
+
+/** Returns the BGP routes to the source NAT addresses. */
     public List<Source> sources() {
         return AnnotatedList.note(vips, List.of());
     }

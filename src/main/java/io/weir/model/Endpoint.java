@@ -44,7 +44,7 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
 
     static void requirePort(int port) {
         if (port < 1 || port > PortRange.MAX_PORT) {
-            throw new IllegalArgumentException("a port is 1 to 65535, not " + port);
+            throw new IllegalArgumentException("a port is 1 to " + PortRange.MAX_PORT + ", not " + port);
         }
     }
 

@@ -10,7 +10,7 @@ public record PortRange(int first, int last) implements Comparable<PortRange> {
 
     public PortRange {
         if (first < 1 || last > MAX_PORT) {
-            throw new IllegalArgumentException("ports are 1-65535, not " + text(first, last));
+            throw new IllegalArgumentException("ports are 1-" + MAX_PORT + ", not " + text(first, last));
         }
         if (last < first) {
             throw new IllegalArgumentException(

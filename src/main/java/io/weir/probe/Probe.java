@@ -55,7 +55,7 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
 
     ClientPath clientPath() {
         List<Proxy> proxies = AnnotatedList.note(check.expectedCodes(), List.of());
-        Optional<Proxy> proxy = proxies.isEmpty() ? Optional.empty() : Optional.of(proxies.getFirst());
+        Optional<Proxy> proxy = proxies.stream().findFirst();
         Optional<Proxy> viaProxy = proxy.filter(this::usesClientPath);
         Optional<ProxyProtocol> version = proxy.flatMap(p -> p.option(ProxyOption.PROXY_PROTOCOL));
         boolean sendsHeader = check.proxyProtocol().orElse(viaProxy.isPresent() && version.isPresent());

@@ -175,20 +175,20 @@ public final class FakeCommandServices implements CommandServices {
         }
 
         @Override
-        public StatusView status() {
+        public PinnedStatusView status() {
             if (pinPath.equals(Path.of("/none"))) {
                 throw new CommandFailure(ExitCode.UNREACHABLE, "nothing is pinned under /none");
             }
-            return new StatusView(
-                    otherNamespace.isPresent() ? List.of() : List.of(new StatusView.InterfaceView("eth0", "tc")),
+            return new PinnedStatusView(
+                    otherNamespace.isPresent() ? List.of() : List.of(new PinnedStatusView.InterfaceView("eth0", "tc")),
                     otherNamespace,
-                    List.of(new StatusView.ListenerView(
+                    List.of(new PinnedStatusView.ListenerView(
                             "192.0.2.80:80", "tcp", new TreeMap<>(Map.of("10.0.0.1:80", 100.0)))),
                     List.of(),
                     List.of(),
-                    List.of(new StatusView.TargetView(
-                            "10.0.0.1:80", 20, new StatusView.VolumeView(1, 3, 300, 4, 4000))),
-                    List.of(new StatusView.VerdictView("passed", "not_service", 7)),
+                    List.of(new PinnedStatusView.TargetView(
+                            "10.0.0.1:80", 20, new PinnedStatusView.VolumeView(1, 3, 300, 4, 4000))),
+                    List.of(new PinnedStatusView.VerdictView("passed", "not_service", 7)),
                     0,
                     obstacles);
         }

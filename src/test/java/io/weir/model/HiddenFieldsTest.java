@@ -43,7 +43,7 @@ class HiddenFieldsTest {
             Map.entry(ControlPlane.class, List.of("SettingsKeys")),
             Map.entry(Settings.class, List.of("SettingsKeys")),
             Map.entry(Probe.class, List.of("HealthChecks", "ProbeRoutes")),
-            Map.entry(BgpStatus.class, List.of("Announcer", "Bird")),
+            Map.entry(BgpStatus.class, List.of("Bird")),
             Map.entry(Connections.Page.class, List.of()),
             Map.entry(Snapshot.ProxyStatus.class, List.of("ProxyParts$ProxyPlanner")),
             Map.entry(Snapshot.RouteStatus.class, List.of("ProxyParts$ProxyPlanner")),

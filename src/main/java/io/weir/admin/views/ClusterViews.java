@@ -26,7 +26,7 @@ public final class ClusterViews {
      * @param nodes the number of nodes in each state
      */
     public record ClusterView(
-            String status,
+            ClusterStatus.State status,
             Optional<String> nodeId,
             Optional<String> nodeName,
             Map<String, String> nodeNames,
@@ -99,7 +99,7 @@ public final class ClusterViews {
             counts.merge(ViewJson.kebab(node.state()), 1, Integer::sum);
         }
         return new ClusterView(
-                ViewJson.kebab(status.state()),
+                status.state(),
                 status.node().map(NodeId::name),
                 status.node().map(cluster::nameOf),
                 names,

@@ -1,5 +1,6 @@
 package io.weir.cli.commands;
 
+import io.weir.api.ClusterStatus;
 import static io.weir.cli.CommandFailure.refuseIf;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -74,7 +75,7 @@ final class ClusterCommand extends NodeCommand {
     }
 
     private void print(ClusterView cluster) {
-        if (cluster.status().equals("disabled")) {
+        if (cluster.status() == ClusterStatus.State.DISABLED) {
             out().println("clustering is disabled: set :cluster {:enabled true} under :settings, and restart it");
             return;
         }
@@ -86,7 +87,7 @@ final class ClusterCommand extends NodeCommand {
                 .collect(Collectors.joining(", "));
         out().println(nameOf.apply(cluster.nodeId().orElse("")) + " at "
                 + cluster.address().orElse("") + ", " + states + " in the cluster");
-        String prefix = cluster.status().equals("stood-back") ? "not participating: " : "not joined: ";
+        String prefix = cluster.status() == ClusterStatus.State.STOOD_BACK ? "not participating: " : "not joined: ";
         cluster.trouble().ifPresent(problem -> out().println(prefix + problem));
         cluster.behind().ifPresent(reason -> out().println("not ready: " + reason));
         if (cluster.insecure()) {

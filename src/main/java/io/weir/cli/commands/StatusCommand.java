@@ -3,7 +3,7 @@ package io.weir.cli.commands;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.cli.CliJson;
-import io.weir.cli.StatusView;
+import io.weir.cli.PinnedStatusView;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.NodeOrPins;
 import io.weir.cli.render.NodeStatus;
@@ -34,7 +34,7 @@ final class StatusCommand extends PrintingCommand {
             String source,
             String pinPath,
             Optional<String> elsewhere,
-            @JsonUnwrapped StatusView status) {}
+            @JsonUnwrapped PinnedStatusView status) {}
 
     @Override
     void run() {
@@ -51,12 +51,12 @@ final class StatusCommand extends PrintingCommand {
     }
 
     private Runnable fromPins(Path pinPath) {
-        StatusView status = services().pinned(pinPath).status();
+        PinnedStatusView status = services().pinned(pinPath).status();
         PinnedView json = new PinnedView("data-path", pinPath.toString(), status.elsewhere(), status);
         return () -> show(json, () -> printPinned(status, out()));
     }
 
-    private void printPinned(StatusView status, PrintWriter out) {
+    private void printPinned(PinnedStatusView status, PrintWriter out) {
         status.obstacles().forEach(problem -> out.println("warning: " + problem));
         if (status.interfaces().isEmpty()) {
             out.println("the data path "
@@ -74,8 +74,8 @@ final class StatusCommand extends PrintingCommand {
                         row -> List.of(String.join(",", row.listeners()), row.sniHostname(), shares(row.targets())))
                 .printSection(out);
         Table targets = new Table("TARGET", "ACTIVE", "CONNECTIONS", "BYTES TO", "BYTES FROM");
-        for (StatusView.TargetView row : status.targets()) {
-            StatusView.VolumeView volume = row.volume();
+        for (PinnedStatusView.TargetView row : status.targets()) {
+            PinnedStatusView.VolumeView volume = row.volume();
             targets.row(row.targetId(), volume.active(), row.opened(), volume.bytesToTarget(), volume.bytesToClient());
         }
         targets.printSection(out);

@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
 final class TopCommand extends NodeCommand {
 
     private static final double MIN_INTERVAL_SECONDS = 0.1;
-    private static final double MAX_INTERVAL_SECONDS = 3600;
+    private static final int MAX_INTERVAL_SECONDS = 3600;
     private static final int UNLIMITED = Integer.MAX_VALUE;
 
     @Option(names = "--interval", paramLabel = "SECONDS", description = "The time between two pages (default: 1)")
@@ -55,7 +55,7 @@ final class TopCommand extends NodeCommand {
     void run() {
         refuseIf(
                 !(interval >= MIN_INTERVAL_SECONDS && interval <= MAX_INTERVAL_SECONDS),
-                "--interval must be from 0.1 to 3600 seconds, not " + interval);
+                "--interval must be from %s to %s seconds, not %s".formatted(MIN_INTERVAL_SECONDS, MAX_INTERVAL_SECONDS, interval));
         refuseIf(pages != null && pages < 1, "-n must be at least 1, not " + pages);
         order = parseEnum("--sort", sort, TopRow.Order.values());
 

@@ -1,13 +1,13 @@
 package io.weir.cli.doctor;
 
-import io.weir.cli.StatusView;
-import io.weir.cli.StatusView.HelloView;
-import io.weir.cli.StatusView.InterfaceView;
-import io.weir.cli.StatusView.ListenerView;
-import io.weir.cli.StatusView.SniRouteView;
-import io.weir.cli.StatusView.TargetView;
-import io.weir.cli.StatusView.VerdictView;
-import io.weir.cli.StatusView.VolumeView;
+import io.weir.cli.PinnedStatusView;
+import io.weir.cli.PinnedStatusView.HelloView;
+import io.weir.cli.PinnedStatusView.InterfaceView;
+import io.weir.cli.PinnedStatusView.ListenerView;
+import io.weir.cli.PinnedStatusView.SniRouteView;
+import io.weir.cli.PinnedStatusView.TargetView;
+import io.weir.cli.PinnedStatusView.VerdictView;
+import io.weir.cli.PinnedStatusView.VolumeView;
 import io.weir.cli.render.TextFormat;
 import io.weir.dataplane.maps.Counters;
 import io.weir.engine.image.Image;
@@ -44,7 +44,7 @@ public final class PinnedStatus {
     private PinnedStatus() {}
 
     /** @param namespaceHint a message for the user if the data path is attached in another network namespace */
-    public static StatusView of(Path pinPath, Image image, Counters counters, Optional<String> namespaceHint) {
+    public static PinnedStatusView of(Path pinPath, Image image, Counters counters, Optional<String> namespaceHint) {
         List<InterfaceView> interfaces = new ArrayList<>();
         image.hooks().forEach((name, hook) -> interfaces.add(new InterfaceView(name, TextFormat.label(hook.mode()))));
         interfaces.sort(Comparator.comparing(InterfaceView::name));
@@ -66,7 +66,7 @@ public final class PinnedStatus {
         });
         listeners.sort(Comparator.comparing(ListenerView::address).thenComparing(ListenerView::protocol));
         sniListeners.values().forEach(Collections::sort);
-        return new StatusView(
+        return new PinnedStatusView(
                 interfaces,
                 namespaceHint,
                 listeners,

@@ -5,7 +5,7 @@ import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import io.weir.cli.Failures;
 import io.weir.cli.PinnedNode;
-import io.weir.cli.StatusView;
+import io.weir.cli.PinnedStatusView;
 import io.weir.cli.doctor.PinnedStatus;
 import io.weir.dataplane.PinnedDataplane;
 import io.weir.dataplane.attach.Detach;
@@ -104,7 +104,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
     }
 
     @Override
-    public StatusView status() {
+    public PinnedStatusView status() {
         return read(pinned -> PinnedStatus.of(pinPath, pinned.read(), pinned.counters(), pinned.otherNamespaceHint()));
     }
 

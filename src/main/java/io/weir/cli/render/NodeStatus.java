@@ -1,5 +1,6 @@
 package io.weir.cli.render;
 
+import io.weir.api.ClusterStatus;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -113,7 +114,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
                 .filter(row -> !node.attachedInterfaces().contains(row.name()))
                 .forEach(row -> out.println("warning: " + row.name() + " is not attached: " + row.why()));
         // Warn whenever this node is alone. It does not matter whether its peers failed or shut down cleanly.
-        if (peers.clusterSize() == 1 && peers.status().equals("running")) {
+        if (peers.clusterSize() == 1 && peers.status() == ClusterStatus.State.RUNNING) {
             out.println(
                     "warning: no peer is alive, so a failure of this host would end its connections; see 'weir cluster'");
         }

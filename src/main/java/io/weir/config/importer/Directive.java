@@ -74,7 +74,7 @@ public final class Directive {
     int port(String word) {
         int port = Patterns.matches(word, "[0-9]{1,5}") ? Integer.parseInt(word) : 0;
         if (port < 1 || port > PortRange.MAX_PORT) {
-            throw invalid("'" + word + "' is not a port from 1 to 65535");
+            throw invalid("'" + word + "' is not a port from 1 to " + PortRange.MAX_PORT);
         }
         return port;
     }

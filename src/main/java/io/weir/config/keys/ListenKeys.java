@@ -123,7 +123,7 @@ public final class ListenKeys {
             return keys.refuse("found both :port and :ports; use only one of them");
         }
         if (!keys.has("port") && !keys.has("ports")) {
-            return keys.refuse("port", "is missing; ports are 1-65535");
+            return keys.refuse("port", "is missing; ports are 1-" + PortRange.MAX_PORT);
         }
         return single.map(List::of).or(() -> list);
     }

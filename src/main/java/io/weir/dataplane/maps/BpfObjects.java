@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The loaded data path: the programs of all BPF object files, which share one set of maps. This class neither attaches
- * nor pins anything, and closing it leaves attached programs and pins intact. The only thread-safe method is
- * {@link #close}, which waits for programs that are still being loaded.
+ * nor pins anything, and closing it leaves attached programs and pins intact. Any thread may get a map or a program.
+ * {@link #close} waits for programs that are still being loaded.
  */
 public final class BpfObjects implements BpfMaps, AutoCloseable {
 

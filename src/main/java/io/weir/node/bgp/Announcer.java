@@ -60,7 +60,7 @@ public final class Announcer {
         } catch (RuntimeException e) {
             String problem = "cannot pass the VIPs to BIRD, trying again: " + e.getMessage();
             status =
-                    new BgpStatus(status.vips(), status.sessions(), Optional.of(problem)).withSources(status.sources());
+                    status.withTrouble(Optional.of(problem));
         }
     }
 

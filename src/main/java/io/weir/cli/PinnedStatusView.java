@@ -15,7 +15,7 @@ import java.util.SortedMap;
  * @param lostFlows obsolete; always 0
  * @param obstacles host settings that block traffic, and how to fix them
  */
-public record StatusView(
+public record PinnedStatusView(
         List<InterfaceView> interfaces,
         @JsonIgnore Optional<String> elsewhere,
         List<ListenerView> listeners,
