@@ -27,15 +27,12 @@ static __always_inline enum flow_state confirmed_change(const struct scratch *sc
 	return flow_change(scratch->id, scratch->word, event, added);
 }
 
-/*
- * Whether to leave the packet to TC. If a packet may change its flow's state, Weir must verify which VLAN it came from.
- * XDP cannot do that on NICs that strip the VLAN tag.
- */
+/* Whether XDP must leave the packet to TC, because the NIC may have stripped its VLAN tag. */
 static __always_inline bool must_defer_for_vlan(const struct scratch *scratch)
 {
 	/*
-	 * Only a packet from the expected interface may change a flow's state. If the VLAN tag may be hidden, XDP
-	 * cannot tell the interface, so TC must handle such packets.
+	 * Weir checks a packet's incoming interface before it changes a flow's state. Without the VLAN tag, XDP cannot
+	 * tell eth0.100 from eth0.
 	 */
 	return (state_of(scratch->word) != FLOW_ESTABLISHED || scratch->packet.tcp_flags & TCP_SYN_FIN_RST) &&
 	       hook_may_miss_vlan(&scratch->packet);
@@ -56,8 +53,8 @@ static __always_inline void track_data(const struct scratch *scratch, struct flo
 {
 	if (flow->flags & FLOW_PROMOTED) {
 		/*
-		 * Update the timestamp before ON_FIRST_PACKET clears FLOW_PROMOTED. Without that flag, a flow with an
-		 * old timestamp could be reset as idle.
+		 * This is the first packet since we took the flow over from a peer. Update the timestamp first, because
+		 * clearing FLOW_PROMOTED allows Weir to reset the flow if it looks idle.
 		 */
 		flow->seen = jiffies();
 		confirmed_change(scratch, ON_FIRST_PACKET, 0);
@@ -209,9 +206,9 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Keeps a packet from being load-balanced twice in direct server return. Returns true if a peer has already balanced
- * the packet to the backend on this host. The caller must then ignore this node's flow, because the peer now handles
- * the connection.
+ * In direct server return, this host can be both a load balancer and a backend. Returns true if a peer has already
+ * balanced the packet to this backend. The caller must then ignore the local flow record, or the packet would be
+ * balanced twice.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -221,8 +218,8 @@ static __always_inline bool yields_to_own_server(hook_context *context, struct s
 	    !is_for_own_server(context, &scratch->packet))
 		return false;
 	/*
-	 * A SYN starts a new connection, so end the old flow. Otherwise just let the flow go idle, so that the peer
-	 * that now forwards the connection can take it over.
+	 * A peer now forwards this client's packets. If the packet is a SYN, our flow is obsolete, so end it. Otherwise
+	 * keep the flow: the peer can take it over once it is idle here.
 	 */
 	if (opens)
 		confirmed_change(scratch, ON_END, 0);
@@ -266,10 +263,10 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 }
 
 /*
- * Whether a reply belongs to a new connection that reuses this flow's addresses and ports.
+ * Whether the client has reconnected from the same port, and this reply belongs to the new connection.
  *
- * Until the target has closed the old connection, only a SYN-ACK or RST can belong to the new one. This rule keeps a
- * forged SYN from diverting the old connection's data.
+ * The new SYN may be forged, so it must not affect the old connection's data. While the target keeps the old connection
+ * open, Weir therefore assigns only SYN-ACKs and RSTs to the new connection.
  */
 static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch, const struct flow *flow)
 {
@@ -307,8 +304,8 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 }
 
 /*
- * Blocks the client's packets if a reply suggests that the target has lost the connection. Otherwise the client could
- * reopen the connection with a forged PROXY header; see mode/proxy_guard.h.
+ * Checks a target's reply on a flow that uses the PROXY protocol. A second SYN-ACK may start a new connection, in which
+ * the client could forge the PROXY header. So drop the SYN-ACK and block the client; see mode/proxy_guard.h.
  */
 __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 {
@@ -328,8 +325,8 @@ __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 		return refuse(scratch, REASON_HEADER_PENDING);
 	}
 	/*
-	 * If the target keeps sending normal replies, track_data() clears FLOW_RESET, which unblocks the client.
-	 * Without this, a late duplicate of the SYN-ACK would block a healthy connection forever.
+	 * FLOW_RESET blocks the client, but the cause may have been a harmless duplicate SYN-ACK. So keep tracking the
+	 * target's replies. If the connection is alive, track_data() will clear the flag.
 	 */
 	if (!(flow->flags & FLOW_RESET) || packet->tcp_flags & TCP_RST)
 		return STEP_TRACK_CONFIRMED_REPLY;

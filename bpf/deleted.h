@@ -39,9 +39,8 @@ static __always_inline bool is_unrelated_reply(hook_context *context, struct pac
 	if (is_syn(packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz)
 		return true;
 	/*
-	 * A target on this host may be replying to a newer connection that another node forwarded, so let the reply
-	 * pass. Matching it to the deleted flow would gain little, because the egress hook cannot send the target an
-	 * RST.
+	 * Let a local target's reply pass, because the client may have reconnected through another node. Weir could not
+	 * reset the target here anyway: the egress hook cannot send an RST back.
 	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;

@@ -66,9 +66,10 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether a local server's reply must be sent unchanged, because it will be translated later on its path. For example,
- * a peer's plain NAT flow may end at a server on this host. If the reply leaves through a gateway, we assume that the
- * gateway is that peer.
+ * Whether to skip NAT for a reply from a server on this host, because the reply will be translated later.
+ *
+ * Example: a peer forwards a client to this server with plain NAT. If the reply is routed through a gateway, Weir
+ * assumes that the peer is the gateway and will translate the reply.
  *
  * "scratch" must hold the reply's flow and rewrite.
  */
@@ -77,8 +78,8 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 	struct packet *packet = &scratch->packet;
 
 	/*
-	 * If the listener uses full NAT, the gateway can be any router, so do not assume that it is the peer. This
-	 * applies even if this particular flow uses plain NAT.
+	 * Plain NAT requires servers to route replies through the load balancer, but full NAT does not. So with a full
+	 * NAT listener, the gateway may be an ordinary router. This holds even if the flow itself uses plain NAT.
 	 */
 	return is_own_full_nat_reply(scratch) ||
 	       (hook_is_egress(packet) && scratch->entry.flow.state == FLOW_SHADOWED && is_from_own_address(packet) &&
@@ -87,12 +88,12 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 }
 
 /*
- * In direct server return, Weir can run on the backends themselves. Returns true if the packet must stay on
- * this backend, for either of two reasons:
+ * In direct server return, Weir can run on the backends themselves. Returns true if the packet must be delivered
+ * locally instead of being balanced. There are two cases:
  *
- * - A local client used the VIP as its source address. Any other backend has the VIP too, and would send the
- *   reply to itself.
- * - Another backend sent the packet, so it has already been balanced.
+ * - A local client uses the VIP as its source address. A remote backend could not reply to this client, because the VIP
+ *   is a local address on every backend.
+ * - Weir on another backend has already balanced the packet.
  */
 static __always_inline bool is_for_own_server_inline(hook_context *context, const struct packet *packet)
 {

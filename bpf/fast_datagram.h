@@ -10,10 +10,10 @@
 #include "fast_syn.h"
 
 /*
- * How often the slow path refreshes a flow record in :per-datagram mode.
+ * How often a :per-datagram flow goes through the slow path, which refreshes its record.
  *
- * The refresh also cleans up after a listener is switched to this mode, by ending the client's old flow. In plain NAT,
- * the target's replies could otherwise keep the old flow alive forever.
+ * A client may still have an ordinary flow from before :per-datagram was enabled. The slow path ends that flow too. In
+ * plain NAT, the target's replies could otherwise keep it alive forever.
  */
 #define RENEWALS_PER_SECOND 4
 

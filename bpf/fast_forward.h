@@ -180,17 +180,17 @@ static __always_inline __s64 translate_in_place(struct packet *packet, void *fra
 }
 
 /*
- * Validates a lock-free read of a flow record. See flow_is_unchanged() for how to compute "digest".
+ * Returns false if another CPU has reused the flow record while the caller was reading it.
  *
- * The caller can leave the target, mode and tunnel fields out of the digest, because this function adds them.
+ * Compute "digest" from the fields that were read; see flow_is_unchanged(). Target, mode and tunnel can be left out.
  */
 static __always_inline bool found_is_unchanged(const struct found_flow *found, __u64 digest)
 {
 	const struct flow *flow = found->flow;
 
 	/*
-	 * Ensure that the caller's reads of these fields finish before the check below. It is enough to read the fields
-	 * again for the digest, because a CPU never reorders two reads of the same address.
+	 * A read barrier for arm64. The check below depends on "digest", so it runs after these reads. It also runs
+	 * after the caller's earlier reads of these fields, because reads of one address are never reordered.
 	 */
 	if (!is_x86())
 		digest += READ_ONCE(flow->target) + READ_ONCE(flow->mode) + READ_ONCE(flow->tunnel.family) +
@@ -212,8 +212,8 @@ static __always_inline int forward_by_mac(hook_context *context, struct packet *
 }
 
 /*
- * Returns a value that depends on both outer IP addresses. flow_is_unchanged() uses this data dependency as a cheap
- * read barrier, so that the CPU reads the addresses before it rechecks the flow record.
+ * Combines a tunnel's outer addresses into a dummy value for flow_is_unchanged(). The value acts as a read barrier: the
+ * CPU must read the addresses before it checks whether the flow record has changed.
  */
 static __always_inline __u32 outer_address_digest(const void *frame, enum family family)
 {

@@ -96,8 +96,8 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	entry = &scratch->entry;
 	packet = &scratch->packet;
 	/*
-	 * Prefetch the flow's bucket as early as possible. Full NAT is the exception: it is faster if
-	 * choose_first_port() prefetches the bucket together with the port set.
+	 * Prefetch the flow's bucket as early as possible. For full NAT, leave this to choose_first_port(), which saves
+	 * time by prefetching the bucket and the source port index together.
 	 */
 	if (!settings->port_sets)
 		prefetch_home_bucket(entry);

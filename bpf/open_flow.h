@@ -151,8 +151,8 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 	if (served && !taken && !(entry->flow.answered & ANSWERED_DIRECT) && !is_retry_due(scratch, settings))
 		return STEP_TRACK_UNCONFIRMED_REQUEST;
 	/*
-	 * A port collision with a direct client-to-target connection (ANSWERED_DIRECT) is no reason to refuse the
-	 * packet, because that connection may have ended by now.
+	 * Decide whether to refuse the packet if no other target is available. Ignore ANSWERED_DIRECT here: the
+	 * client's conflicting direct connection to this target may have ended by now.
 	 */
 	scratch->reason = taken ? REASON_REPLY_TAKEN : served || !is_syn(packet) ? REASON_NONE : REASON_NO_TARGET;
 	if (movable)

@@ -227,7 +227,7 @@ _Static_assert(__builtin_offsetof(struct flow, family) == __builtin_offsetof(str
 
 /* The full addresses of a flow that has an IPv6 address. They are stored in the cache line after the flow's record. */
 struct flow_addresses {
-	/* Always 0. A flow record keeps its state in these bytes, so lookups cannot mistake this struct for a flow. */
+	/* Always 0, so that lookups never mistake this struct for a flow: they read the state as FLOW_NONE. */
 	__u64 none;
 	__be32 client[4];
 	__be32 vip[4];

@@ -37,8 +37,8 @@ struct {
 } route_marks SEC(".maps");
 
 /*
- * The TCP options learned from each proxy's targets. If two proxies map to the same element, it keeps only the options
- * that the targets of both support.
+ * The TCP options that each proxy's targets support. Two proxies can collide on one array element. They then share the
+ * smaller MSS, and offer SACK only if all their targets support it.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

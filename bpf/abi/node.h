@@ -65,10 +65,10 @@ struct own_address {
 WEIR_ASSERT_SIZE(struct own_address, 20);
 
 /*
- * The key of the map "announcements", which tracks ARP and NDP during a VRRP split brain; see two_masters.h.
- *
- * The map records other hosts' announcements, and requests that we left unanswered. For a request, "mac" is the
- * sender's MAC address. For an announcement, it is zero.
+ * The key of the map "announcements", which is used when two VRRP masters claim one address; see two_masters.h. The map
+ * has two kinds of entries:
+ * - Another host has announced the address by ARP or NDP. "mac" is zero.
+ * - A neighbour has asked for the address, and we did not answer. "mac" is the neighbour's MAC.
  */
 struct announcement_key {
 	struct own_address address;

@@ -53,8 +53,8 @@ struct conflicts {
 	 */
 	__u32 unevictable;
 	/*
-	 * For CONFIRM_AFTER_CLEANUP: the first 8 bytes and the id of the record to remove. The caller uses the bytes to
-	 * check that the record has not been reused for another client in the meantime.
+	 * For CONFIRM_AFTER_CLEANUP, "obsolete" is the id of the record to remove. obsolete_word is a copy of its first
+	 * 8 bytes, which lets the caller detect whether another client has since reused the record.
 	 */
 	__u64 obsolete_word;
 	__u64 obsolete;

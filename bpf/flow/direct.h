@@ -161,8 +161,8 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 	if (!tcp)
 		return false;
 	/*
-	 * The target cannot send data before its SYN-ACK. So this data must belong to another connection, which
-	 * bypasses the VIP.
+	 * The connection through the VIP is still in its handshake, so the target cannot send data on it yet. Any data
+	 * must therefore belong to a direct connection.
 	 */
 	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
 		return true;
@@ -170,8 +170,8 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 }
 
 /*
- * Like is_direct_reply(), but does not assume that a packet with data is from a direct connection. Use this if the
- * connection to the VIP may already be established.
+ * Whether a target's reply belongs to a known connection that bypasses the VIP. Unlike is_direct_reply(), this also
+ * works after the client has completed a handshake through the VIP.
  */
 __noinline bool is_known_direct_reply(hook_context *context, struct packet *packet)
 {

@@ -167,8 +167,8 @@ static __always_inline bool match_short_key(struct found_flow *found, struct flo
 		return false;
 	end = word_at(found->flow, offsetof(struct flow, vip));
 	/*
-	 * Never match a reply to a full NAT or DSR flow (flow->source != 0). Full NAT replies have their own lookup,
-	 * and DSR replies bypass this host.
+	 * When looking up a reply, skip full NAT and DSR flows (flow->source != 0). Full NAT replies have their own
+	 * lookup, and DSR replies bypass this host.
 	 */
 	if (direction == DIRECTION_REPLY && found->flow->source)
 		return false;

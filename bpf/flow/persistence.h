@@ -73,8 +73,8 @@ __noinline int persistence_note(__u32 id)
 		/*
 		 * If the client's entry already points to this flow's target, just extend its lifetime.
 		 *
-		 * Do the same if an operator cleared the entry (family 0) while this flow was open. If the cleared
-		 * entry expired, this flow would bind the client to the old target again.
+		 * Also extend an entry that an operator cleared (family 0) after this flow began. The cleared entry
+		 * must outlive the flow, or the flow would bind the client to the old target again.
 		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)

@@ -169,8 +169,10 @@ static __always_inline __u32 port_guess(const struct settings *settings, const s
 }
 
 /*
- * Finds the slot of a NAT source port, or returns NO_SLOT. Prefers a slot whose flow matches the key, even if that flow
- * has just ended. The second choice is a reserved slot, and the third a vacant one.
+ * Finds a slot with the key's NAT source port, or returns NO_SLOT. In order of preference:
+ * 1. A slot whose flow matches the key, even if the flow has just ended.
+ * 2. A slot that is reserved for a new flow.
+ * 3. A vacant slot that last held this port.
  */
 __noinline int port_search(struct port_key *key)
 {

@@ -365,8 +365,8 @@ static __always_inline __u32 existing_states(const struct flow *flow)
 /*
  * Adds a flow to the table if it is absent.
  *
- * record_put() fails if another CPU has inserted into the bucket since vacancy_find(). So the check for an existing
- * flow must stay between those calls, or two CPUs could insert the same flow.
+ * Keep the duplicate check between vacancy_find() and record_put(). If another CPU inserts the same flow between those
+ * calls, record_put() fails, and the next try finds the duplicate.
  */
 __noinline enum insert_result record_insert(struct flow_entry *entry)
 {

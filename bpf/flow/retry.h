@@ -61,14 +61,11 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	const struct flow *flow = &scratch->entry.flow;
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
-	/*
-	 * A target normally has 0.5 s to answer a SYN. With session persistence, the client's usual target has 1.5 s,
-	 * which gives it a second chance when the client retransmits after 1 s.
-	 */
+	/* Whether a half-open flow lives until the client's second SYN retransmission, at 3 s. */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	/*
-	 * Session persistence adds 1 s to the timeout, which postpones the retry until the client retransmits its SYN
-	 * at 3 s. has_time checks that the flow will still exist then.
+	 * Clients retransmit a SYN at 1 s and at 3 s. The normal timeout of 0.5 s switches targets on the first
+	 * retransmission. With session persistence, the timeout is 1.5 s, so the first target gets a second chance.
 	 */
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
 

@@ -44,8 +44,8 @@ static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, 
 	struct port_set *set = port_set_of((hash >> 32) * settings->port_sets >> 32 << SLOT_BITS);
 
 	/*
-	 * This value identifies the address, and grows by 1 every PROOF_SECONDS. One subtraction then tells is_proven()
-	 * whether a stored value is recent and belongs to the same address.
+	 * The token is the address's hash plus a clock that ticks every PROOF_SECONDS. is_proven() subtracts the stored
+	 * token from the current token. A result of 0 or 1 means that this address was verified recently.
 	 */
 	*present = hash + bpf_jiffies64() / (PROOF_SECONDS * settings->hz);
 	return set ? &set->proof : NULL;

@@ -46,8 +46,8 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * SOURCE_VIP makes the check for duplicate flows compare VIPs too. This lets a client connect from one port to
-	 * two VIPs that share a target.
+	 * A client may connect from one port to two VIPs, and get the same target twice. With SOURCE_VIP, lookups
+	 * compare the VIPs too, so the two flows do not count as duplicates.
 	 */
 	flow->source = SOURCE_VIP;
 	flow->answered = ANSWERED_UNPROVEN; /* DSR replies bypass Weir, so the target may have answered */

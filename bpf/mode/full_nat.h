@@ -54,9 +54,9 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * A target on this host needs source NAT only if the client has the same IP address as the target. Without
-	 * source NAT, a VIP failover would break that connection: the peer would forward us packets with our own source
-	 * address, which the kernel drops as spoofed.
+	 * A target on this host needs no source NAT, unless the client has the target's IP address. After a VIP
+	 * failover, that client's packets would go to the peer and come back here. Without source NAT, the kernel would
+	 * see its own source address on them, and drop them as spoofed.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
 		/* A loopback client's packets never leave this host, so that client needs no source NAT. */
@@ -139,8 +139,8 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
 	/*
-	 * The entry needs a VIP only if the flow uses the VIP as its NAT source address (SOURCE_VIP). In that case the
-	 * reply is addressed to the VIP, so copy the reply's destination.
+	 * A reply lookup needs the VIP only if it is also the NAT source address (SOURCE_VIP). In that case, the
+	 * reply is addressed to the VIP.
 	 */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;

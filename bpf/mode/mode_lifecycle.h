@@ -200,11 +200,7 @@ static __always_inline bool mode_confirmed_needs_probe(hook_context *context, st
 	return mode_is_guarded(flow) && may_open_connection(context, packet, flow);
 }
 
-/*
- * Whether Weir must check that the target's socket is still open before it forwards this packet. If the socket is gone,
- * a replayed SYN cookie could open a new connection with a forged PROXY header; see mode/proxy_guard.h. For half-open
- * or replicated flows only.
- */
+/* Like mode_confirmed_needs_probe() above, but for half-open or replicated flows. */
 static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, struct scratch *scratch)
 {
 	return mode_is_guarded(&scratch->entry.flow) && guard_unconfirmed(context, scratch);
@@ -296,9 +292,9 @@ static __always_inline bool mode_reply_confirms(hook_context *context, const str
 }
 
 /*
- * Detects the target's ACK of the client's FIN. After that ACK, a new SYN may replace the flow.
+ * Whether the target's packet acknowledges the client's FIN. A new SYN from the client may then replace the flow.
  *
- * SNI-routed flows are excluded, because only a full handshake may replace them.
+ * Always false for an SNI-routed flow: to replace such a flow, the client must complete a new handshake.
  */
 static __always_inline bool mode_acknowledges_fin(hook_context *context, const struct packet *packet,
 						  const struct flow *flow)

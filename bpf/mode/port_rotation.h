@@ -55,8 +55,8 @@ static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 	const __u32 mask = covering_mask(last + 1) >> 1;
 
 	/*
-	 * The hash can permute only a power-of-two range, 0 to "mask". Each round also reverses the full range, so that
-	 * the numbers above "mask" get hashed in the next round.
+	 * Each round shuffles only the numbers 0 to "mask", because the hash needs a power-of-two range. It then maps
+	 * each number n to last - n. This moves the high numbers down, so that the next round shuffles them too.
 	 */
 #pragma unroll
 	for (int round = 0; round < 4; round++) {

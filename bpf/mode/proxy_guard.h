@@ -49,11 +49,10 @@
 #define GUARD_TIMEOUT_DIVISOR 10
 
 /*
- * Bit masks for the field "answered" of a flow with a PROXY header. They apply only after the handshake.
+ * After the handshake, a PROXY protocol flow stores two values in flow.answered:
  *
- * - GUARD_FIN_AGE: the seconds from the start of the flow to the target's FIN, plus 1. Zero means unknown.
- * - GUARD_FIN_TRUSTED: set if Weir will be able to tell when the target acknowledges the client's FIN; see
- *   guard_note_client_fin().
+ * - GUARD_FIN_AGE: the flow's age in seconds when the target sent its FIN, plus 1. Zero means unknown.
+ * - GUARD_FIN_TRUSTED: set if the client may safely retransmit data after its FIN; see guard_note_client_fin().
  */
 #define GUARD_FIN_AGE 0x7f
 #define GUARD_FIN_TRUSTED 0x80
@@ -67,16 +66,18 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
 	/*
-	 * The target's socket can time out FIN_WAIT_SECONDS after its FIN. A flow in FLOW_GUEST_CLOSING does not record
-	 * when that FIN was sent, so count from the start of the flow to be safe.
+	 * A target may close its socket FIN_WAIT_SECONDS after sending a FIN. FLOW_GUEST_CLOSING does not record the
+	 * time of the FIN. Assume the worst case: the target sent it when the flow began.
 	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
 	/*
-	 * Once both ends have sent a FIN, block the client's data unless we can rely on TIME-WAIT to keep the target's
-	 * socket alive. A new SYN from the client (FLOW_REOPENING) can end TIME-WAIT early.
+	 * After both ends have sent a FIN, block the client's data in these cases:
+	 * - Weir cannot tell when the target closes its socket (GUARD_FIN_TRUSTED is clear).
+	 * - The target has finished closing.
+	 * - The client has sent a new SYN, which can end the target's TIME-WAIT state early.
 	 */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
 	    (!(flow->answered & GUARD_FIN_TRUSTED) || flow->flags & (FLOW_CLOSED_BY_TARGET | FLOW_REOPENING)))
@@ -112,9 +113,10 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
-		 * GUARD_FIN_TRUSTED lets the client retransmit data while the connection closes. That is safe if:
-		 * - we know this FIN's sequence number, and so can recognize the target's final ACK; or
-		 * - the target closed first, so its TIME-WAIT socket will reject a replayed SYN cookie.
+		 * Allow the client to retransmit data after its FIN, but only if the data cannot open a new connection
+		 * at the target. There are two safe cases:
+		 * - We know the FIN's sequence number. The target's ACK then tells us when to start blocking.
+		 * - The target closed first. Its socket then stays in TIME-WAIT, and rejects a replayed handshake.
 		 */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
@@ -159,8 +161,8 @@ static __always_inline bool shadow_awaits_reply(struct flow_entry *entry, const 
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Mark the probe as sent. After the takeover, this field is read as GUARD_FIN_AGE. The value 1 is the safest
-	 * age: it may block the client too early, but never too late.
+	 * A nonzero value records that the wait has begun. Use 1, because this field later holds the time of the
+	 * target's FIN (GUARD_FIN_AGE). 1 is the earliest time, so Weir never blocks the client too late.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();
@@ -186,7 +188,7 @@ __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch
 		return true;
 	if (entry->flow.state == FLOW_SHADOWED)
 		return !(flags & TCP_RST) && shadow_awaits_reply(entry, settings);
-	/* may_open_connection() needs the client's FIN and RST flags. No other code records them for a FLOW_GUEST. */
+	/* Record the client's FIN or RST for may_open_connection(). Normal tracking skips this in FLOW_GUEST. */
 	if (flags & (TCP_FIN | TCP_RST)) {
 		entry_apply(entry, ON_FLAGS, flags & TCP_RST ? FLOW_RESET : FLOW_FIN_CLIENT);
 		record_write(entry, GUESTS);

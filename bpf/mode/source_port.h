@@ -131,8 +131,8 @@ __noinline bool collides_with_listener(struct flow_entry *entry)
 	if (!entry || !may_be_in_range(entry->flow.source_port))
 		return true;
 	/*
-	 * A listener with a port range blocks those ports only on the addresses that it listens on. Blocking a large
-	 * range on every address could leave too few ports for NAT.
+	 * The port may be in a listener's port range. Report a collision only if the listener is on the NAT source
+	 * address. Otherwise one large port range could leave too few ports for NAT.
 	 */
 	source_address(source, &entry->flow, entry->addresses.vip, 4);
 	return listener_at(source, entry->flow.source_port, entry->flow.protocol, translated_family(&entry->flow));
@@ -217,12 +217,12 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Tries to free a NAT source port by evicting the flow that holds it.
+ * Tries to free a NAT source port by evicting its current flow. "most" is the highest acceptable holder_cost().
  *
- * For a new connection, pass NO_FLOW as "id". The holder is evicted if its holder_cost() does not exceed "most".
- *
- * For a flow copied from a peer or during an upgrade, pass that flow's id. Such a flow needs this exact port,
- * so it also evicts any holder that is not in FLOW_ESTABLISHED.
+ * "id" identifies the flow that needs the port:
+ * - For a new connection, pass NO_FLOW.
+ * - For a replicated or upgraded flow, pass its id. Such a flow cannot switch ports, so it may also evict any flow that
+ *   is not in FLOW_ESTABLISHED.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)

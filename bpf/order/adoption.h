@@ -28,10 +28,9 @@ static __always_inline void merge_earlier(const struct flow_order *order, __u32 
 }
 
 /*
- * Whether this flow was copied earlier in the upgrade and has since ended. Copying it again would revive it.
+ * Keeps an upgrade from reviving a flow. Returns true if the new table has a copy of the flow, and the copy has ended.
  *
- * The start times of the flow and its copy must match within 1/16 s, because another connection may have used the same
- * addresses and ports.
+ * Another connection may have used the same addresses and ports, so the start times must also match within 1/16 s.
  */
 static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
 					   const struct settings *settings)
@@ -111,8 +110,8 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * Do not copy this union field for UDP, because an older Weir may have left it unset. Initialize it instead:
-	 * udp_timeout = 0 for a half-open flow, or target_checked = now for any other UDP flow.
+	 * In UDP flows, "acknowledgment" shares its bytes with udp_timeout (if half open) or target_checked. An older
+	 * Weir may have left these fields unset, so set udp_timeout to 0, or target_checked to the current time.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

@@ -66,32 +66,30 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 #define MAX_REPORT_DELAY_SECONDS 5
 
 /*
- * Whether a peer's report of a FIN or RST applies to this flow. It does not apply if the reported connection is older
- * than this flow, because that is an earlier connection from the same port.
+ * Whether a peer's report of a FIN or RST is about this flow.
  *
- * The ages are compared with a margin for replication delay.
+ * Clients reuse ports, so the report could be about an earlier connection. To detect that, compare the ages of the two
+ * connections, with a margin for replication delay.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)
 {
 	/*
-	 * Allow a longer replication delay for a DSR flow that we took over from a peer. We rely on the peer's report,
-	 * because keepalive probes cannot tell whether such a flow has closed. Accepting a wrong report is harmless:
-	 * the flow's packets are still forwarded.
+	 * After a takeover from a peer, keepalive probes cannot tell whether a DSR flow has closed. Only the peer's
+	 * report can, so accept it more readily. A wrong report is harmless, because Weir still forwards the packets.
 	 */
 	bool is_inherited_dsr = flow->mode & MODE_DSR && flow->probes & PROBE_INHERITED;
 	/*
-	 * Flows with a random port or sequence offset can safely use the 5 s margin, because an earlier connection is
-	 * unlikely to have the same value. Full NAT with BGP needs this margin: keepalive probes cannot detect a missed
-	 * close there, as their answers are routed to another node.
+	 * A wide margin (5 s) is safe if Weir chose a random NAT port or sequence offset. The random value usually
+	 * distinguishes this connection from earlier ones.
+	 *
+	 * Full NAT with BGP depends on the wide margin. Keepalive probes cannot detect a closed connection in that
+	 * setup, because BGP routes their answers to another node.
 	 */
 	__u32 margin = is_inherited_dsr || has_random_translation(flow) ? MAX_REPORT_DELAY_SECONDS * settings->hz :
 									  settings->hz / 2;
 
-	/*
-	 * This check can reject a valid report that arrives late. Keepalive probes then detect that the connection has
-	 * closed.
-	 */
+	/* If this check rejects a valid report, keepalive probes detect the closed connection later. */
 	return order->age <= elapsed(flow->created, now) + margin;
 }
 

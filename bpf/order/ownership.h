@@ -31,10 +31,10 @@ static __always_inline bool may_be_same_age(const struct flow_order *order, cons
 }
 
 /*
- * Whether we saw the client close a DSR connection that the peer still considers open.
+ * Whether this node saw the client's FIN or RST on a DSR flow, but the peer did not.
  *
- * If so, this node must not hand the flow over until the peer learns of the close. Plain NAT needs no such check,
- * because the peer detects the close with a keepalive probe.
+ * If so, this node must keep the flow until the peer knows that it has closed. Plain NAT needs no such check, because
+ * the peer can find out with a keepalive probe.
  */
 static __always_inline bool peer_missed_close(const struct flow_order *order, const struct flow *flow,
 					      const struct flow_entry *entry, const struct settings *settings)
@@ -44,10 +44,10 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 }
 
 /*
- * Whether a peer reports a full NAT connection as open, although we have already seen it close.
+ * Detects an outdated report: a peer says that a full NAT connection is open, but this node has seen it close.
  *
- * The caller must ignore such an outdated report. Storing it could evict our own flow (both have the same NAT port)
- * before we have told the peer about the close.
+ * The caller must not store the peer's copy. The copy needs the same NAT port as our flow, and could evict our flow
+ * before we have reported the close.
  */
 static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
 					    const struct settings *settings)
@@ -97,8 +97,8 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 }
 
 /*
- * Whether the reported connection is older than a replica that we already have from another peer. If so, the client has
- * since reused its port, and the reported connection has ended.
+ * Whether a peer's report is outdated. That is the case if another peer has already reported a newer connection
+ * ("shadow") from the same client port.
  */
 static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)
 {
@@ -203,8 +203,8 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * Takes over a peer's flow if the connection's packets reached this node before the flow's replica did. Those packets
- * may have closed the connection. Without the takeover, the peer might never learn of the close.
+ * Handles a replica that arrives late. If this node is already forwarding the connection, it takes the flow over from
+ * the peer. Otherwise the peer might never learn of a FIN or RST that passed through this node.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

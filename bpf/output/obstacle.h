@@ -85,11 +85,11 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 }
 
 /*
- * Whether to postpone NAT until egress, for a reply that must go through the kernel's stack. Translating the
- * source address to the VIP any earlier has two drawbacks:
+ * Called when the kernel must forward a target's reply. Returns true to postpone NAT until egress. If the reply already
+ * had the VIP as its source address, there would be two problems:
  *
- * - The kernel sends its ICMP errors to the VIP instead of the target.
- * - If the VIP is assigned to this host, the kernel drops the reply as spoofed.
+ * - The kernel would send its ICMP errors to the VIP instead of the target.
+ * - If the VIP is assigned to this host, the kernel would drop the reply as spoofed.
  */
 static __always_inline bool is_translated_at_egress(const struct packet *packet, const struct rewrite *rewrite,
 						    const struct hop *hop)

@@ -237,10 +237,10 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 }
 
 /*
- * Makes room for a reply of "length" bytes, not counting the Ethernet header.
+ * Resizes the packet to "length" bytes, not counting the Ethernet header.
  *
- * A pending checksum offload would corrupt the reply. Removing the old headers makes the kernel cancel that offload. So
- * make the packet HEADERS_MAX bytes too long, and then remove that many bytes from the front.
+ * The original packet may have requested checksum offload, which would corrupt our reply. The kernel cancels the
+ * offload if the old headers are removed. So add HEADERS_MAX extra bytes at the end, and remove as many at the front.
  */
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {

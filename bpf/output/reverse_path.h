@@ -40,8 +40,8 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 }
 
 /*
- * Whether the packet has a VLAN tag and is expected on a virtual interface, such as eth0.100. Weir sees such a packet
- * on eth0 instead, so the reverse path check must make an exception for it.
+ * Whether a VLAN-tagged packet is exempt from the reverse path check. For example, a target is reached through
+ * eth0.100, but Weir sees the target's packets on eth0. They would always fail the check.
  */
 static __always_inline bool may_be_tagged(const struct packet *packet, __u32 expected)
 {

@@ -41,7 +41,7 @@ __noinline int fragment_store_ports(struct packet *packet)
 	return 0;
 }
 
-/* Stores port 0 to mean that the first fragment never arrived, so that the other fragments do not wait for it. */
+/* Stops waiting for a datagram's first fragment. Storing port 0 keeps later fragments from being queued. */
 static __always_inline void fragment_abandon(struct packet *packet)
 {
 	packet->key.source_port = 0;

@@ -116,8 +116,8 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 	if (!packet)
 		return false;
 	/*
-	 * A local client may connect to a new VIP before Weir has noticed the address. So on lo, accept every
-	 * destination except loopback addresses, where a target may listen.
+	 * Treat every destination on lo as ours, because a local client may connect to a new VIP before Weir has
+	 * noticed it. Exclude loopback addresses such as 127.0.0.1, because a target may listen there.
 	 *
 	 * Limitation: if another host's address is routed to lo, it is accepted too. As a workaround, remove
 	 * :local-clients, add "lo" to :interfaces, and set :xdp-mode to :auto or :tc.

@@ -60,10 +60,7 @@ struct search {
 	__u32 load; /* the best target's number of connections, including its pending handshakes */
 	__u16 weight; /* the best target's weight; 0 until a target has been found */
 	__u16 target;
-	/*
-	 * The target to choose if several are equally loaded. It comes from the Maglev table, so this choice follows
-	 * the weights.
-	 */
+	/* The target that wins a tie. It comes from the Maglev table, so higher weights win more ties. */
 	__u16 preferred;
 	bool has_capacity; /* whether the best target is below its connection limit */
 };
@@ -154,8 +151,8 @@ static __always_inline int datagram_target(const struct packet *packet, const st
 					   struct choice *choice, const __u64 *turn)
 {
 	/*
-	 * Do not use a random number here. A target that only the slow path can reach would get too little traffic,
-	 * because both the fast path and the slow path would have to pick it by chance.
+	 * Do not use a random number here. If the fast path cannot reach the chosen target, the slow path chooses
+	 * again. A random second choice would usually differ, so that target would get too little traffic.
 	 */
 	const __u64 number = turn ? READ_ONCE(*turn) : hash_mix(choice->slot, packet->identification);
 

@@ -14,8 +14,8 @@ static __always_inline bool is_always_answered(enum reason reason)
 /*
  * Whether to answer a dropped packet with an RST or an ICMP error.
  *
- * For REASON_NO_TARGET, answers only if the listener has no target to offer. This avoids resetting a peer's healthy
- * connection just because this node does not know its target.
+ * REASON_NO_TARGET can also mean that a peer's flow uses a target unknown to this node. That connection may be healthy,
+ * so answer only if the listener really has no usable target.
  */
 __noinline bool is_rejected(struct packet *packet, enum reason reason)
 {

@@ -134,8 +134,8 @@ enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the cookie is valid, and the segment opens a new connection */
 	/*
-	 * The segment seems to have overtaken the connection's first segment, and Weir drops it. If any segment of the
-	 * ClientHello could open a connection, a valid cookie would be HELLO_ROOM times easier to guess.
+	 * The segment seems to belong to a new connection, but arrived out of order, so Weir drops it. Accepting any
+	 * offset in the ClientHello buffer would make SYN cookies HELLO_ROOM times easier to guess.
 	 */
 	COOKIE_LATER_SEGMENT,
 };
@@ -165,14 +165,15 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * The cookie is valid, and the segment starts at the client's first byte. If the client has an SNI-routed flow
-	 * and has sent no new SYN, the segment belongs to that flow. Otherwise it opens a new connection.
+	 * Offset 0 means that this is a client's first segment, with a valid cookie. It opens a new connection, unless
+	 * SNI routing has already created its flow. Ignore an existing flow if the client has since sent a new SYN.
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * If the segment cannot be part of a new ClientHello, the client is still using its old connection, so clear
-	 * FLOW_REOPENING. Keep the flag after a FIN or RST, because the segment may just have been delayed.
+	 * FLOW_REOPENING means that the client seemed to be reconnecting. A segment without a valid cookie shows that
+	 * the old connection is still in use, so clear the flag. Exception: if the old connection has had a FIN or RST,
+	 * the segment may just be late.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -245,8 +246,8 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the clock for SNI timeouts, which is driven by a clone of this packet (see tick.h). The packet must
-	 * have no IP options, because the clone is also used to build TCP segments.
+	 * Start the timer for SNI timeouts. It works by looping a clone of this packet through a veth pair (see
+	 * tick.h). Weir also builds TCP segments from the clone, so skip packets with IP options.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);
@@ -271,8 +272,8 @@ static __always_inline void time_out_handshake(struct flow_entry *entry, const s
 	if (!record_peek(entry, DIRECTION_FORWARD, IN_HANDSHAKE))
 		return;
 	/*
-	 * Do not wait for the normal timeout, which each retransmitted SYN has restarted. The failed flow would linger
-	 * and delay a drain of its target.
+	 * Make the flow expire now. Each SYN retransmission has restarted its timeout, so the flow would otherwise
+	 * linger, and draining its target would take longer.
 	 */
 	entry->flow.seen = jiffies() - half_open_timeout(settings, &entry->flow) - 1;
 	record_write(entry, IN_HANDSHAKE);

@@ -87,8 +87,10 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 }
 
 /*
- * Whether this packet from the target lets us mark the flow as established. With the PROXY protocol, it must be an ACK
- * of the PROXY header, or an RST. A client could forge these, so we also check the incoming interface.
+ * Whether the target's packet may mark the flow as established. Always true without the PROXY protocol.
+ *
+ * With the PROXY protocol, the packet must be an RST or acknowledge the PROXY header. It must also pass the reverse
+ * path check, so that a client cannot forge it.
  */
 static __always_inline bool may_confirm(hook_context *context, struct scratch *scratch, const struct segment *segment)
 {

@@ -140,8 +140,8 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot that remembers an evicted connection by its SYN cookie. Weir must recognize and reset such a
- * connection, because its buffered data is lost.
+ * Returns the slot for an evicted connection's SYN cookie. Eviction loses the client's buffered data, so Weir keeps the
+ * cookie to recognize the connection later and reset it.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -171,8 +171,8 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
 	/*
-	 * An eviction note marks a connection whose buffered data was lost. Clear any note for this connection, because
-	 * the client is resending from its first byte.
+	 * If this connection was evicted earlier, it no longer needs a reset. The client is resending from its first
+	 * byte, so no data is lost.
 	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;

@@ -60,17 +60,13 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 	return true;
 }
 
-/*
- * Records that a target declines SACK. Weir then stops offering SACK for a day. The one-day timer restarts whenever a
- * SYN-ACK suggests that the target would still decline. Window scaling is the hint, because Linux with SYN cookies
- * declines both options together.
- */
+/* Checks whether a target's SYN-ACK declines SACK. If so, Weir stops offering SACK to clients for a day. */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)
 {
 	/*
-	 * A SYN-ACK reveals SACK support only if the SYN offered SACK. If it did not, use window scaling as a hint:
-	 * Linux with SYN cookies declines both together.
+	 * While Weir offers no SACK, it cannot see whether the target still declines SACK. But Linux with SYN cookies
+	 * declines window scaling too. So if the target declines scaling, keep SACK off for another day.
 	 */
 	bool declines_scale = cookie_scale(hello->cookie) != NO_SCALE && syn_ack->scale == NO_SCALE;
 
