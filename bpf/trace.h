@@ -136,8 +136,9 @@ __noinline bool trace_matches(bool is_handled)
 }
 
 /*
- * Checks whether a reason code applies to the traced packet, and if so records it in the trace. Call this before and
- * after processing the packet: the reason applies if its counter has changed in between.
+ * Helps to find out why Weir forwarded or dropped the traced packet. Each reason code has a packet counter. If the
+ * counter of "reason" has changed since the last call, this function records that reason in the trace. So call it both
+ * before and after processing the packet.
  *
  * Using the existing counters avoids any extra work for untraced packets.
  */

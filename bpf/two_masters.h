@@ -111,10 +111,10 @@ static __always_inline void note_announcement(const struct packet *packet, const
 }
 
 /*
- * Whether to ignore an ARP or NDP request, so that the VRRP master that last announced the address can answer it.
+ * Whether to ignore an ARP or NDP request because another VRRP master announced the address more recently.
  *
- * Only a neighbour's first attempt is ignored. If that master is down, we answer the neighbour's retry one second later
- * (RFC 4861 section 10).
+ * We ignore only a neighbour's first attempt. If the other master is down, the neighbour retries one second later
+ * (RFC 4861 section 10), and we answer.
  */
 static __always_inline bool is_first_attempt(const struct packet *packet, const struct ethhdr *ethernet,
 					     struct announcement_key *key, const struct settings *settings)

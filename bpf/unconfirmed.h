@@ -62,9 +62,10 @@ static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 }
 
 /*
- * Whether this packet may be a reply for a flow that an upgrade has not yet copied to the new flow table. Such a reply
- * must be dropped. Without translation it matches no socket, so this host (in full NAT) or the client (in NAT) would
- * answer with an RST.
+ * Whether to drop a reply because an upgrade is in progress.
+ *
+ * An upgrade copies all flows to a new table, and Weir cannot translate a reply until its flow is there. An
+ * untranslated reply matches no socket, so this host (in full NAT) or the client (in NAT) would answer with an RST.
  */
 static __always_inline bool may_await_upgrade(hook_context *context, struct scratch *scratch,
 					      const struct settings *settings)
@@ -78,8 +79,9 @@ static __always_inline bool may_await_upgrade(hook_context *context, struct scra
 	    !to_listener_port(key) && is_target_host(packet->family, key->source))
 		return true;
 	/*
-	 * Leave a NAT reply to the egress program, which is replaced last and knows the old flows until then. A reply
-	 * to a client on this host never reaches that program.
+	 * At ingress, let a NAT reply pass. An upgrade replaces the egress program last, so that program can still
+	 * translate the reply with the old flow table. Exception: if the client runs on this host, the reply never
+	 * reaches the egress program.
 	 */
 	if (!hook_is_egress(packet) && !is_own_address(packet->family, key->destination))
 		return false;
@@ -117,10 +119,10 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 }
 
 /*
- * Whether a client's packet belongs to this half-open flow. Called when the packet also matches an established or
- * replicated flow.
+ * Chooses between two flows that both match a client's packet. One is the half-open "flow", and the other is
+ * established or replicated. Returns true to choose the half-open flow.
  *
- * Returns false if the half-open flow began without a SYN (PICKED_UP), because its target was only a guess.
+ * A half-open flow loses if it began without a SYN (PICKED_UP), because Weir only guessed its target.
  */
 static __always_inline bool belongs_to_half_open_flow(hook_context *context, const struct packet *packet,
 						      const struct flow *flow)
@@ -169,14 +171,18 @@ static __always_inline enum step pick_up(hook_context *context, struct scratch *
 	if (find_deleted(context, scratch))
 		return STEP_TRACK_DELETED;
 	if (!(service->flags & SERVICE_HAS_VIP)) {
-		/* The kernel would reset a connection whose flow an upgrade has yet to copy. */
+		/*
+		 * During an upgrade, this packet's flow may not be in the new flow table yet. The kernel would answer
+		 * the packet with an RST. So drop the packet, unless it belongs to a local socket.
+		 */
 		bool must_wait = is_expiry_paused(settings, jiffies()) && !has_local_socket(context, &scratch->packet);
 
 		return refuse(scratch, must_wait ? REASON_FLOW_PENDING : REASON_NO_FLOW);
 	}
 	/*
-	 * An upgrade may be about to copy this connection's flow. Unless the hash alone selects the target, a guess
-	 * could reach the wrong server, which would reset the connection.
+	 * During an upgrade, this packet's flow may not be in the new flow table yet. Plain hashing would find the same
+	 * target again. Other methods, such as round robin or retries, may not, and a wrong target would reset the
+	 * connection. So drop the packet in those cases.
 	 */
 	if ((is_pooled(service, settings) || service->retries) && is_expiry_paused(settings, jiffies()))
 		return refuse(scratch, REASON_FLOW_PENDING);
@@ -302,8 +308,8 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	if (must_defer_to_tc(packet, &scratch->rewrite.hop))
 		return STEP_DEFER;
 	/*
-	 * Weir sends only one PROXY header per flow, and has already sent it. So drop any later SYN-ACK, or the client
-	 * could complete a second handshake and get a connection without a header.
+	 * Drop a SYN-ACK that arrives after the PROXY header was delivered. The client could use it to open a second
+	 * connection on this flow. That connection would have no PROXY header, because Weir sends only one per flow.
 	 */
 	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
 		return refuse(scratch, REASON_HEADER_PENDING);

@@ -37,8 +37,10 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
 }
 
 /*
- * A timed-out flow is normally kept for a while, in case its connection is still alive. Returns true if the table is
- * too full for that. Flows that may be forged are freed sooner, so that a flood does not displace real connections.
+ * Whether the table is so full that a timed-out flow must be freed now. Normally Weir keeps such a flow for a while, in
+ * case its connection is still alive.
+ *
+ * The threshold is lower for flows that may be forged, so that a flood does not displace real connections.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -102,7 +104,7 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
-	/* DSR flows always have ANSWERED_UNPROVEN set. Without the MODE_DSR test, they would never count as failed. */
+	/* Every DSR flow has ANSWERED_UNPROVEN set, so ignore that flag in DSR. Otherwise no DSR flow could fail. */
 	return is_in(IN_HANDSHAKE, flow->state) && (!(flow->answered & ANSWERED_UNPROVEN) || flow->mode & MODE_DSR);
 }
 
@@ -186,8 +188,8 @@ __noinline int flow_examine(__u32 id)
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
 		/*
-		 * Also expire DSR flows whose client sent only a SYN. has_timed_out() alone would keep them as long as
-		 * established flows, because Weir cannot see the target's reply in DSR.
+		 * Weir never sees a SYN-ACK in DSR, so has_timed_out() gives DSR flows the long established_timeout.
+		 * Apply the short syn_timeout here if the client has sent only a SYN.
 		 */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
@@ -277,8 +279,10 @@ __noinline int bucket_examine(__u32 number)
 		if (bucket->tag[way] <= TAG_V6_ADDRESSES)
 			continue;
 		/*
-		 * Cap the flow's age so that it cannot wrap around. Another CPU may have created the flow after we read
-		 * "now", so add a second (hz) to both sides to keep the difference from going negative.
+		 * Limit the flow's age (now - created) to MAX_AGE, so that it cannot wrap around.
+		 *
+		 * The age is slightly negative if another CPU has just created the flow. Adding one second (hz) to both
+		 * sides of the comparison avoids that unsigned underflow.
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))

@@ -44,7 +44,10 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 	return STEP_FIND_CONFIRMED;
 }
 
-/* Whether the failed lookup may have missed an existing flow, because of a race or an upgrade in progress. */
+/*
+ * Whether the packet may have a flow although an earlier lookup found none. The lookup may have raced with another CPU,
+ * or an upgrade may still be copying flows to the new table.
+ */
 static __always_inline bool flow_may_appear(struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -228,8 +231,8 @@ static __always_inline int hello_verdict(hook_context *context, struct scratch *
 		return TC_ACT_REDIRECT;
 	default:
 		/*
-		 * Drop the packet even if Weir has consumed it. TC_ACT_STOLEN is the usual verdict for a consumed
-		 * packet, but TCX treats that verdict as "continue".
+		 * This case includes packets that Weir has consumed. TC programs usually return TC_ACT_STOLEN for
+		 * those, but TCX would then let the packet continue. So drop them instead.
 		 */
 		return drop(binding->reason);
 	}

@@ -148,8 +148,8 @@ __noinline bool order_prefetch(__u32 first)
 		if (!bucket)
 			return false;
 		/*
-		 * The flow may be in either slot of a pair. Pass FAMILY_V6 even for IPv4, because that makes
-		 * bucket_prefetch() load both slots.
+		 * Prefetch two adjacent slots, because the flow may be in either. bucket_prefetch() loads two slots
+		 * only for FAMILY_V6, so pass that value for IPv4 flows too.
 		 */
 		bucket_prefetch(bucket, pair_of(ids[i]), FAMILY_V6);
 	}

@@ -64,10 +64,7 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 	return tc_parse(context, scratch, egress);
 }
 
-/*
- * Tail-calls weir_hello. On arm64 this tail call needs Linux 6.0, so the packet is dropped on older kernels. To detect
- * the version, the code tests for a syncookie helper that is new in 6.0.
- */
+/* Tail-calls weir_hello, the SNI routing program. Drops the packet if the tail call is not possible. */
 static __always_inline int hand_over(hook_context *context)
 {
 	/*
@@ -175,8 +172,8 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	    is_left_to_other_master(context, &scratch->packet))
 		return drop(REASON_OTHER_MASTER);
 	/*
-	 * In full NAT, do not report a tiny MTU to the target, which would apply it to all clients. Just drop the
-	 * packet; see SHARED_MTU_MIN.
+	 * If the path MTU is below SHARED_MTU_MIN, drop an oversized full NAT reply without an ICMP error. Clients
+	 * share a NAT source address, so the target would apply one client's tiny MTU to all of them.
 	 */
 	if (scratch->reason == REASON_TOO_BIG &&
 	    !mode_may_report_mtu(&scratch->rewrite, scratch->rewrite.direction == DIRECTION_REPLY,

@@ -85,8 +85,8 @@ SEC("xdp.frags")
 int weir_xdp_local(struct xdp_md *context)
 {
 	/*
-	 * XDP cannot reliably detect a checksum that offloading has left incomplete, but TC can. So "true" makes
-	 * xdp_main() leave every packet that might have one to TC.
+	 * The argument "true" passes a packet on to TC if its checksum might be incomplete due to offloading. Only TC
+	 * can detect such a checksum reliably.
 	 */
 	return xdp_main(context, true);
 }

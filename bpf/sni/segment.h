@@ -129,8 +129,8 @@ static __always_inline bool tags_push(hook_context *context, const struct arriva
  * Resizes the packet to "length" bytes, or as close as the kernel allows. "transport" is the offset of the transport
  * header.
  *
- * Also cancels any pending checksum offload, which the kernel does as a side effect when headers are removed. The
- * removed space is then added back, because bpf_skb_change_tail() could otherwise fail on older kernels.
+ * The first bpf_skb_adjust_room() call removes the headers, which makes the kernel cancel any pending checksum offload.
+ * The second call adds the space back, because bpf_skb_change_tail() could otherwise fail on older kernels.
  */
 __noinline bool buffer_resize(hook_context *context, __u32 transport, __u32 length)
 {

@@ -55,7 +55,8 @@ record ControlPart(ControlBenchmark benchmark, Optional<Baseline> baseline, Opti
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        // Keep the results, so that we can compare size 1,000 with size 100, and so on.
+        // To check scaling, each workload is compared with one a tenth of its size. For example, the results for size
+        // 100 are stored under the key 1,000.
         Map<Integer, List<Row>> tenthSizeRows = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);

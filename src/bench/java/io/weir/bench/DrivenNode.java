@@ -141,8 +141,8 @@ final class DrivenNode implements AutoCloseable {
                 }
                 send(frameForFlow(Frame.toVip(addresses, Frame.ACK, 2, 1001), addresses, flow), clientIfindex);
             }
-            // The packet generator writes a client address and port into every frame, but this reply must keep its own.
-            // So direct both writes to the source MAC (offsets 6 and 10), where they are harmless.
+            // The packet generator overwrites each frame's client address and port, at offsets that we supply. This
+            // reply is already addressed correctly. So supply offsets 6 and 10, which overwrite only the source MAC.
             return fromTarget(
                     new Frame(replyTo(forwarded, Frame.fromTarget(addresses, Frame.ACK, 1001, 2), addresses), 6, 10));
         });

@@ -27,8 +27,8 @@ final class ManyTargets implements ControlBenchmark {
     private static final String RESIDENT = "resident";
 
     /**
-     * The goal for the resident memory of a node with {@link #MIN_TARGETS} targets, in MB. It is based on a measurement with a
-     * fixed 128 MB heap.
+     * A node with {@link #MIN_TARGETS} targets should use at most this much resident memory. The figure is based on a
+     * measurement with a fixed 128 MB heap.
      */
     private static final int SMALL_NODE_MEGABYTES = 144;
 

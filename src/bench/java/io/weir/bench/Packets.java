@@ -22,8 +22,8 @@ final class Packets implements Part {
     private static final int NEW_CONNECTIONS = 10_000;
 
     /**
-     * Makes Weir rewrite TCP sequence numbers and window sizes, as it must for a real connection routed by SNI. The
-     * arguments are an arbitrary sequence offset, and Linux's usual window scale of 7, which is encoded as 8.
+     * Simulates a connection routed by SNI, for which Weir must rewrite TCP sequence numbers and window sizes. The
+     * sequence offset is arbitrary. The 8 encodes a window scale of 7, which is usual on Linux.
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 

@@ -14,8 +14,8 @@ final class Reloads implements Part {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
-     * The time budget of a reload, per changed weight. The unit is this machine's memory latency: at 100 ns, the budget
-     * is 0.31 ms.
+     * The performance goal for a reload: each changed weight may take the time of this many memory accesses. At 100 ns
+     * per access, that is 0.31 ms.
      */
     private static final int ACCESSES_PER_WEIGHT = 3_100;
 

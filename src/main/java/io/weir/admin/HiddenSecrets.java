@@ -34,7 +34,10 @@ public final class HiddenSecrets {
         return tree;
     }
 
-    /** Gives each secret that {@code tree} omits its current value. API clients send null to delete a secret. */
+    /**
+     * Copies missing secrets from the running configuration into {@code tree}. So omitting a secret keeps it unchanged.
+     * To delete a secret, an API client must send null.
+     */
     public static Object restore(Object tree, Desired running) {
         Map<String, Object> current = ConfigTree.of(running);
         return fillIn(tree, path -> find(current, List.of(path.split("\\."))));

@@ -87,7 +87,8 @@ public interface CommandServices {
     /**
      * Returns the errors that a running node would report if it reloaded this file.
      *
-     * @param isReplacement true to find the node by the file's :pin-path; false to find the node started with this file
+     * @param isReplacement true if the node may have been started with a different file. The node is then found by its
+     *     {@code :pin-path}
      */
     List<String> reloadErrors(Path file, boolean isReplacement);
 

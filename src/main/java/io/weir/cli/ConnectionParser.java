@@ -25,7 +25,7 @@ public final class ConnectionParser {
 
     private static final SerializedString[] FIELDS = ViewJson.fieldNames(ConnectionView.class);
 
-    /** A {@link ShortConnection} is sent as a JSON array: its {@code baseIndex}, then at most this many values. */
+    /** The maximum number of values in a {@link ShortConnection}'s JSON array, not counting the leading index. */
     private static final int SHORT_FIELDS = 8;
 
     private static final Protocol[] PROTOCOLS = Protocol.values();

@@ -141,7 +141,7 @@ public final class Changes {
         return list.isEmpty() || list.getFirst() instanceof Map<?, ?>;
     }
 
-    /** Returns the routes or targets that may differ from those in {@code other}, keyed by name. */
+    /** Indexes routes or targets by name. Skips an item if a cheap test shows that {@code other} has it too. */
     private static Map<String, Object> indexByName(List<?> maps, List<?> other) {
         Map<String, Object> items = new LinkedHashMap<>();
         for (int i = 0; i < maps.size(); i++) {

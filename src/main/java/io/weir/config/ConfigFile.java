@@ -95,7 +95,7 @@ public final class ConfigFile {
         return text(file, MAX_BYTES);
     }
 
-    /** Reads a saved revision. It includes the access lists, so allow twice the usual size. */
+    /** Reads a saved configuration revision. The size limit is doubled, because a revision embeds its access lists. */
     public static String revisionText(Path file) {
         return text(file, 2 * MAX_BYTES);
     }

@@ -67,8 +67,8 @@ final class MetricsHandler extends Handler.Abstract {
     }
 
     /**
-     * Reads the metrics for a scrape. This method is synchronized, because a scrape's memory use is known only after
-     * the read, so concurrent reads could overrun the memory budget.
+     * Reads the metrics, and then charges their size to the memory budget. The size is not known in advance, so
+     * concurrent reads could exceed the budget. That is why this method is synchronized.
      */
     private synchronized Scrape read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {

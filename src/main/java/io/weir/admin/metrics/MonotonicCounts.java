@@ -84,8 +84,8 @@ final class MonotonicCounts<K, S> {
     /**
      * Converts raw counters into totals that never decrease.
      *
-     * @param isConfigured whether a key is configured rather than discovered. When a configured key is removed, its
-     *     totals are kept for longer
+     * @param isConfigured returns false for targets that come from service discovery. The totals of such targets are
+     *     forgotten sooner after their removal
      */
     Map<K, long[]> updateAll(Map<K, Map<S, long[]>> current, Predicate<K> isConfigured) {
         Map<K, long[]> totals = LinkedHashMap.newLinkedHashMap(current.size());

@@ -78,7 +78,7 @@ public record ClusterRoutes(ManagedNode node) {
         Cluster cluster = node.cluster();
         String name = request.path("node");
         List<ClusterNode> matches = cluster.status().nodes().stream()
-                // Also accept "host (id)", which is how nodes are displayed when two of them have the same host name.
+                // Nodes that share a host name are displayed as "host (id)". The plain host name matches them too.
                 .filter(peer -> peer.node().name().equals(name)
                         || Set.of(name, name + " (" + peer.node() + ")").contains(cluster.nameOf(peer.node())))
                 .toList();

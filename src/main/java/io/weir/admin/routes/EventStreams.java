@@ -124,8 +124,8 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<Sourced<FlowEvent>> flows;
 
         /**
-         * Notices that must wait until all queued route changes are sent, so that no notice overtakes an earlier route
-         * change.
+         * Notices (such as health events) wait here until all queued route changes have been sent. Otherwise a notice
+         * could overtake an earlier route change.
          */
         private final List<Notice> pending = new ArrayList<>();
 

@@ -40,7 +40,7 @@ public final class AdminServer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
 
-    /** Requests run on separate threads. */
+    /** The size of Jetty's I/O thread pool. Request handlers run in a separate pool. */
     private static final int IO_THREADS = 6;
 
     private static final int MAX_CONNECTIONS = 256;
@@ -102,8 +102,8 @@ public final class AdminServer implements AutoCloseable {
         config.http.maxRequestSize = Request.MAX_BODY_BYTES;
         QueuedThreadPool threads = HttpListener.threadPool("weir-admin", IO_THREADS);
         threads.setIdleTimeout((int) IDLE_TIMEOUT.toMillis());
-        // Despite the setter's name, run requests on platform threads. Virtual threads would compete with thousands of
-        // health checks for carrier threads.
+        // Run requests on platform threads; setVirtualThreadsExecutor() accepts any executor. Virtual threads would
+        // compete with thousands of health checks for carrier threads.
         threads.setVirtualThreadsExecutor(Executors.newCachedThreadPool(
                 Thread.ofPlatform().daemon().name("weir-admin-request").factory()));
         config.jetty.threadPool = threads;

@@ -31,7 +31,7 @@ final class FirstRequestLock implements Filter {
         }
     }
 
-    /** Call this at the start of the request handler, so that a slow request does not block the others. */
+    /** Releases the waiting requests. Call this at the start of the request handler, which may be slow. */
     void markInitialized() {
         isInitialized = true;
         unlock();

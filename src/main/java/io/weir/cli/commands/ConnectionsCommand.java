@@ -168,8 +168,8 @@ final class ConnectionsCommand extends PrintingCommand {
     }
 
     /**
-     * Prints the connections. A failure after the first row is fatal, because falling back to the BPF maps would print
-     * those rows again.
+     * Prints the connections. If the admin API is unreachable, the command normally starts again and reads the BPF
+     * maps. Once a row has been printed, this method prevents that fallback, so that no row appears twice.
      */
     private static long print(ConnectionPrinter printer, Runnable list) {
         try {

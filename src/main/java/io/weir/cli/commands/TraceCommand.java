@@ -134,9 +134,10 @@ final class TraceCommand extends NodeCommand {
     private static String format(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // A forwarded packet with unchanged addresses normally means direct server return, so print its target
-        // explicitly. There are two exceptions: an ICMP error may be going to the client, and a packet that is about to
-        // be fragmented is translated later.
+        // Direct server return leaves a packet's addresses unchanged, so print the target separately. Exclude two other
+        // kinds of unchanged packet:
+        // - ICMP errors, which may be going to the client
+        // - packets that Weir will fragment first and translate later
         if (out.equals(in)
                 && packet.verdict().equals(Reason.Verdict.FORWARDED.text())
                 && !packet.reason().equals(Optional.of(Reason.FRAGMENTED.text()))

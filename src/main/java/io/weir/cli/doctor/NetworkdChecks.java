@@ -32,9 +32,8 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> ifindexOf)
     private static final List<String> DROP_IN_ROOTS = List.of("usr/lib", "usr/local/lib", "run", "etc");
 
     /**
-     * Warns if systemd-networkd would remove this address, and suggests making the address static. If keepalived
-     * manages the address, suggests KeepConfiguration instead, because a static address would also be present on the
-     * VRRP backup.
+     * Warns if systemd-networkd would remove this address. The suggested fix is normally a static Address= line. For a
+     * keepalived VIP it is KeepConfiguration=yes, because a static VIP would stay on a host that becomes VRRP backup.
      */
     Optional<Finding> of(IpAddress address, String interfaceName, boolean isManagedByKeepalived) {
         String fix = isManagedByKeepalived ? "KeepConfiguration=yes" : "Address=" + Cidr.of(address);

@@ -69,8 +69,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.of(() -> {
-            // Taking the lock below fails if the node is running. Check the VIPs before that, so that the operator is
-            // told to move them before stopping the node.
+            // The operator should move the VIPs away before stopping a running node. So report the VIPs first, before
+            // PinLock.acquire() fails because the node is running.
             if (!force && PinLock.holderPid(pinPath).isPresent()) {
                 requireNoVips();
             }

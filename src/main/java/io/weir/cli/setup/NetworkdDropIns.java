@@ -35,7 +35,7 @@ final class NetworkdDropIns {
     private final Map<Path, String> files = new TreeMap<>();
 
     /**
-     * Finds the drop-in files of an earlier setup. The new setup empties them, so that networkd stops adding old
+     * Plans to empty the drop-in files from an earlier run of {@code weir setup}, so that networkd stops adding the old
      * addresses.
      */
     NetworkdDropIns(Path etc) {

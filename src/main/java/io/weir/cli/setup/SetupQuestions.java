@@ -133,8 +133,8 @@ public final class SetupQuestions {
             if (suspects.isEmpty()) {
                 throw new CommandFailure(ExitCode.USAGE, error.lines());
             }
-            // We don't know which answer was wrong. So each time the same error recurs, ask the next of the suspect
-            // questions.
+            // Several answers could have caused this error. Ask one of those questions again. If the same error recurs,
+            // try the next question.
             repeats = error.equals(lastError) ? repeats + 1 : 0;
             lastError = error;
             error.lines().forEach(out::println);

@@ -52,8 +52,8 @@ public final class SetupUndo {
     }
 
     /**
-     * Finds the state files that become obsolete when setup is undone and the previous configuration returns. If that
-     * configuration cannot be loaded, the stored revisions and proxy state are kept, to be safe.
+     * Finds the state files that the restored configuration will not need. If that configuration cannot be loaded,
+     * assumes that it needs the stored revisions and proxy state.
      */
     private List<Path> findStaleState() {
         Path file = etc.resolve("weir/weir.edn");

@@ -65,8 +65,8 @@ public final class Switchover {
                 .filter(network::isUsedElsewhere)
                 .toList();
         int port = Cluster.DEFAULT.bindPort();
-        // Reject a source address that is in use on another host. Skip this check if the peer already runs Weir,
-        // because the peer may hold the address as the VRRP master.
+        // Reject a NAT source address that another host already uses. If the peer already runs Weir, only warn: the
+        // peer may be the VRRP master, and is then supposed to have the address.
         if (!inUse.isEmpty()
                 && !(peer.isPresent() && network.canConnect(new Endpoint(peer.get(), Optional.empty(), port)))) {
             throw CommandFailure.usage("--source-address: another host already has " + inUse.getFirst()

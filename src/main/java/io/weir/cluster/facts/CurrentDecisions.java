@@ -59,8 +59,8 @@ final class CurrentDecisions {
     }
 
     /**
-     * Converts this node's operator decisions, such as drains, for sending to peers. The decisions date from before a
-     * restart, so they get timestamp 0, which lets any newer decision override them.
+     * Prepares the operator's changes from before a restart, such as drains, for sending to peers. Each change gets
+     * timestamp 0, so that any newer change overrides it.
      */
     static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
         HybridTime oldest = new HybridTime(0, 0, self);

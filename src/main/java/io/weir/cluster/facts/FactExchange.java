@@ -370,8 +370,8 @@ public final class FactExchange {
     }
 
     /**
-     * Whether the initial sync of target state is done, or this node has found no peers to sync with. Until then, this
-     * node does not know which targets are drained. Once true, the result stays true.
+     * Whether this node has finished its first synchronization of target state. Until then, it does not know which
+     * targets are drained. A node that finds no peers becomes ready too. Once ready, a node stays ready.
      */
     public boolean isReady() {
         return peers.isReady();

@@ -58,8 +58,10 @@ sealed interface FactFrame {
     record BucketRequest(long buckets) implements FactFrame {}
 
     /**
-     * Ends the response to a {@link Digest} request, and echoes the request's {@code checksHash}. The requester uses
-     * the hash to detect that its health check settings have changed in the meantime, and then synchronizes again.
+     * The last message of the response to a {@link Digest}.
+     *
+     * @param checksHash the hash of the requester's health check settings, copied from the request. If those settings
+     *     have changed since, the requester synchronizes again
      */
     record Done(long checksHash) implements FactFrame {}
 

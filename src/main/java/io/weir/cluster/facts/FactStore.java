@@ -137,8 +137,8 @@ final class FactStore {
     }
 
     /**
-     * Returns the keys of the facts that are about to expire. Such a fact is kept only if a peer confirms that its
-     * target is still configured.
+     * Returns the keys of entries that will soon expire. To keep such an entry, this node needs a peer to confirm that
+     * the entry's target is still configured.
      */
     List<FactKey> unconfirmed(long now) {
         return entries.values().stream()

@@ -171,7 +171,10 @@ final class LocalDecisions {
         return discarded;
     }
 
-    /** Returns the failed local checks of targets that a peer merely assumes to be healthy. */
+    /**
+     * Returns this node's failed health checks that contradict a provisional "healthy" report. A report is provisional
+     * if, for example, its sender has stopped checking the target.
+     */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

@@ -55,10 +55,10 @@ public record Identity(
     }
 
     /**
-     * A node's readiness to take over a VIP. The lists hold hashes of peer names.
+     * A node's readiness to take over a VIP.
      *
-     * @param owners the peers that have sent flows to the node
-     * @param incomplete the peers that have not sent all their flows yet
+     * @param owners the name hashes of the peers that have replicated flows to the node
+     * @param incomplete the name hashes of the peers that have not replicated all their flows yet
      */
     public record Readiness(boolean isUnready, List<Integer> owners, List<Integer> incomplete) {
 

@@ -159,8 +159,8 @@ public final class OutgoingLink implements AutoCloseable {
             if (!closed) {
                 String reason = Dialer.describe(e);
                 failure = Optional.of(reason);
-                // A TCP proxy in front of a dead peer accepts our connection and then closes it. So treat a close
-                // during the handshake as "unavailable". A timeout is different: the peer may just be slow.
+                // Treat the peer as unavailable if the connection closes during the handshake. That happens when a TCP
+                // proxy sits in front of a dead peer. A handshake timeout does not count: the peer may just be slow.
                 boolean closedEarly = !connected && System.nanoTime() - timeoutAt < 0;
                 unavailable = !accepted.get() || closedEarly || Dialer.isRejection(e);
                 LOG.debug("cluster: no {} link to {}: {}", kind, dialer.nameOf(destination), reason);

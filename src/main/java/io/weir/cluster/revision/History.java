@@ -93,8 +93,8 @@ public record History(Map<String, Header> byId) {
         Set<String> settled = byId.values().stream()
                 .flatMap(header -> header.discards().stream())
                 .collect(Collectors.toSet());
-        // Do not report a conflict again after an operator has discarded the revision. Initial revisions must also be
-        // compared by text hash, because a reinstalled node recreates its initial revision under a new id.
+        // A discarded revision must not be reported as a conflict again. But a reinstalled node recreates its first
+        // revision under a new id. So recognize discarded first revisions by their text hash too.
         Set<String> settledFirstTexts = byId.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::baseHash)
@@ -114,13 +114,13 @@ public record History(Map<String, Header> byId) {
     }
 
     /**
-     * Whether the initial revision {@code first} duplicates a revision in {@code chain}, ignoring access lists. A
-     * reinstall or an upgrade can create such a duplicate. It is not a real conflict.
+     * Whether a node's first revision has the same text as a revision in {@code chain}, apart from the access lists.
+     * Reinstalling or upgrading a node can create such a duplicate, so it does not count as a conflict.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // Exception: in a new cluster with only one revision, it is a real conflict if two nodes each started
-                // with their own access lists.
+                // Do report a conflict if two nodes of a new cluster each started with their own access lists. A
+                // cluster is new if it has only one revision.
                 .filter(winner -> chain.size() > 1 || !first.isFirstWithLists() || !winner.isFirstWithLists())
                 .anyMatch(winner -> first.baseHash().equals(winner.baseHash()));
     }
@@ -131,8 +131,8 @@ public record History(Map<String, Header> byId) {
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // After old revisions are pruned, a revision on a conflicting branch can look like an ancestor. Compare the
-        // creation times too, because a real ancestor is never newer than its descendants.
+        // Once old revisions have been pruned, a lower revision number is not enough: a conflicting revision can have
+        // one too. So also compare the creation times. An ancestor is never newer than its descendants.
         boolean isNewerChange = chain.size() >= retention(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().timeMs() > oldest.origin().timeMs();
