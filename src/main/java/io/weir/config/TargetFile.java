@@ -139,8 +139,8 @@ public final class TargetFile {
             throw new InvalidFileException(
                     file + " is empty: write one host:port on each line, or [] if there is no target");
         }
-        // Reject a file that looks half written. A missing final newline alone is not enough, because many programs
-        // omit it.
+        // Reject a file that looks half written: it has no final newline, and its last port looks cut off. Both signs
+        // are required, because many programs omit the final newline.
         if (endsWithPort && mayBeTruncated(knownPorts)) {
             throw invalid(lineNo, "has no newline, so its port may be cut short: add a newline at the end of the file");
         }

@@ -108,8 +108,8 @@ final class HostSetup {
     }
 
     /**
-     * Kernel IP forwarding is needed unless every listener added so far uses full NAT or DSR. Returns true before the
-     * first listener is added.
+     * Whether kernel IP forwarding is needed. Plain NAT needs it, but full NAT and DSR do not. Also returns true if no
+     * listener has been added yet.
      */
     private boolean needsForwarding() {
         return hasNatListener || !hasNonNatListener;

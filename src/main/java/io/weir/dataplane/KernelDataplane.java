@@ -222,7 +222,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         });
     }
 
-    /** Thread-safe. */
+    /** Writes this host's IP addresses to the BPF map {@code own_addresses}. Thread-safe. */
     public void writeOwnAddresses() {
         KernelErrors.run(hostTables::writeAddresses);
     }

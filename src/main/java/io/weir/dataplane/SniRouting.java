@@ -28,7 +28,7 @@ final class SniRouting {
         }
     }
 
-    /** Call this before writing an SNI route. */
+    /** Starts SNI routing, unless it is already running. Call this before writing an SNI route. */
     void start() {
         if (isStarted) {
             return;

@@ -91,8 +91,8 @@ public final class Scheduler implements AutoCloseable {
     public synchronized void close() {
         jobs.forEach(job -> job.future().cancel(job.isInterruptible()));
         for (Job job : jobs) {
-            // Wait until the executor is idle first. Otherwise, if this thread is interrupted, closing the executor
-            // would interrupt the running task.
+            // Wait for the running task by queueing an empty task behind it. The executor's close() also waits, but it
+            // would interrupt the running task if this thread were interrupted.
             CompletableFuture.runAsync(() -> {}, job.executor()).join();
             job.executor().close();
         }

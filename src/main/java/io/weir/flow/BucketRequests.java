@@ -13,8 +13,8 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * The retry timer for flows that both nodes claim to own. Such a conflict cannot be resolved until the flow has
-     * been idle on one node for 2 s, so the first retry waits 2.5 s.
+     * The retry timer for ownership conflicts, where both nodes claim the same flow. A node gives up a flow only after
+     * 2 s without traffic, so the first retry waits 2.5 s.
      */
     private final Backoff conflicts = new Backoff(Duration.ofMillis(2_500));
 

@@ -149,14 +149,10 @@ final class FlowExchange {
         probeAfterReconnect();
     }
 
-    /**
-     * Finds connections that closed while a peer was disconnected, by sending keepalive probes.
-     *
-     * <p>The replies may be routed through the peer, so the peer must have all our flows first.
-     */
+    /** Sends TCP keepalives after a peer reconnects, to find connections that closed while it was disconnected. */
     private void probeAfterReconnect() {
-        // Delay the keepalive probes until the peer has all our flows. Otherwise the peer could forward a target's
-        // reply without NAT, and the client would answer with an RST.
+        // Wait until the peer has all our flows, because replies to the keepalives may be routed through it. Without
+        // the flow, the peer would forward a reply without NAT, and the client would answer with an RST.
         if (reconnecting.removeIf(peer ->
                 owners.outgoing(peer).filter(OutgoingStream::isSyncAcknowledged).isPresent())) {
             own.probeIdle();

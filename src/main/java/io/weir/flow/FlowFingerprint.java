@@ -44,9 +44,8 @@ final class FlowFingerprint {
     }
 
     /**
-     * Packs the flow's TCP sequence offset and window scales into a long for hashing. The caller adds the target's port
-     * in the low 16 bits. A flow without SNI routing must give 0, so that its hash is the same as in older Weir
-     * versions.
+     * Packs the flow's TCP sequence offset and window scales into a long for hashing. The low 16 bits stay free for the
+     * target's port. Returns 0 for flows without SNI routing, to keep their hashes compatible with older Weir versions.
      */
     private static long splice(FlowRecord flow) {
         Flow.Splice splice = flow.splice().orElse(null);

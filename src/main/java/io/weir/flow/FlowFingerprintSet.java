@@ -109,7 +109,7 @@ final class FlowFingerprintSet {
         }
     }
 
-    /** While an empty set is being filled, the table grows in a few large steps, because each step rehashes it. */
+    /** Returns the next table size. Rehashing is slow, so the table grows in large steps during the initial fill. */
     private int grownLength() {
         int length = beganEmpty ? expectedLength : 0;
         while (length / MAX_GROWTH > slots.length) {
@@ -122,10 +122,7 @@ final class FlowFingerprintSet {
         return Integer.highestOneBit(Math.clamp(flows, MIN_SLOTS / 2, 1 << 27) * 4 / 3) * 2;
     }
 
-    /**
-     * Flags each given flow that is in this set. The caller uses this to remember flows whose proxy or target is
-     * unknown.
-     */
+    /** Flags these flows as having an unknown proxy or target. Ignores flows that are not in this set. */
     void flag(long... fingerprints) {
         for (int i = 0; i < fingerprints.length; i++) {
             prefetch(fingerprints, i);

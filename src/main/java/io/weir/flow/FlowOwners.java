@@ -52,8 +52,9 @@ record FlowOwners(
     }
 
     /**
-     * When a new flow replaces another, some peers may be too old to support the new flow's {@link FlowKind}. Tells
-     * those peers to delete the replaced flow, which they would otherwise keep.
+     * Removes a stale flow from peers that run an older Weir version. Normally, a new flow overwrites the old flow with
+     * the same key. But a peer never receives a flow of an unsupported {@link FlowKind}, so it needs a close event for
+     * the old flow.
      */
     private void closeReplaced(FlowRecord flow, long eventAt, long now) {
         if (flow.kind() != FlowKind.PLAIN && index.contains(flow)) {

@@ -51,8 +51,8 @@ final class OrphanedFlows {
         divide(owner, survivors, now);
         absentPeers.forEach((other, absent) -> {
             if (absent.isDivided() && !other.equals(owner)) {
-                // "owner" may have died before taking over its share of the flows of "other", a peer that left earlier.
-                // Divide those flows among the survivors again.
+                // Another peer left earlier, and its flows were divided among the nodes. The node that has now died may
+                // not have taken its share, so divide those flows again.
                 claim(other, survivors);
             }
         });

@@ -110,7 +110,7 @@ final class OwnFlowIndex {
             return omittedSets().mapToInt(FlowFingerprintSet::size).sum();
         }
 
-        /** The number of flows opened since startup. Counts only the kinds of flow that this view's peer supports. */
+        /** Counts the flows opened since startup, excluding flows that the peer does not support. */
         long opens() {
             return Arrays.stream(index.opened, 0, holds.ordinal() + 1).sum();
         }

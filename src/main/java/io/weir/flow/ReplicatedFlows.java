@@ -29,14 +29,14 @@ final class ReplicatedFlows {
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
 
     /**
-     * The peer must resend flows that did not fit in our table. That is costly, so ask for them only when at least 1/16
-     * of the table is free.
+     * When the replica table is full, this node drops the peer's new flows and requests them again later. Resending is
+     * costly, so the request waits until 1/16 of the table is free.
      */
     private static final int FREE_DIVISOR = 16;
 
     /**
-     * The most flows tracked per peer, as a multiple of the replica table's capacity. Flows beyond this limit are
-     * requested from the peer again later.
+     * This node tracks at most twice as many flows per peer as the replica table can hold. It drops any further flows,
+     * and requests them again later.
      */
     private static final int CAPACITY_FACTOR = 2;
 
@@ -152,7 +152,10 @@ final class ReplicatedFlows {
         hasOldReplicas &= !isFullSync;
     }
 
-    /** Requests the flows of each hash bucket whose checksum differs from the peer's. Returns true if none differs. */
+    /**
+     * Compares our checksums with the peer's, and asks the peer to resend the hash buckets that differ. Returns true if
+     * all checksums match.
+     */
     boolean compare(FlowFrame.BucketSums sums) {
         BitSet differing = flows.differing(sums.counts(), sums.sums());
         requests.addDiffering(differing);
@@ -160,8 +163,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Asks this peer to resend a flow. Another peer has reported the same flow, and that report may have overwritten
-     * our replica.
+     * Asks this peer to resend a flow, if the peer has it. Two peers can report the same flow, but this node stores
+     * only one copy, so this peer's copy may have been overwritten.
      */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
@@ -264,8 +267,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Recovers a closed flow's FIN and RST flags from its previous change in the batch. {@link #apply} would miss these
-     * flags, because it uses only each flow's last change.
+     * Applies the FIN and RST flags of a closed flow. A batch may hold two changes for one flow, such as "FIN seen" and
+     * then "closed". {@link #apply} uses only the last change, so it would miss the FIN.
      */
     private void applySkippedCloseFlags(
             List<Change> changes, long[] fingerprints, int index, long delayMillis, long now) {
@@ -341,11 +344,11 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.addRefused(flows.of(flow), now));
         flows.flag(flows.of(result.unknown()));
-        // This node still owns the flows in result.kept(), but the peer claims them too. Queue these flows, so that
-        // their ownership is decided later.
+        // Both this node and the peer claim to own the flows in result.kept(). Schedule another attempt to resolve
+        // these conflicts.
         result.kept().stream()
-                // Do not queue a flow that the peer's version cannot store as a replica. The peer would need that
-                // replica if it lost ownership.
+                // The node that loses a conflict must store the flow as a replica. So skip the flow if the peer's Weir
+                // version is too old to store it.
                 .filter(flow -> owners.supports(owner, flow))
                 .forEach(flow -> requests.addConflict(flows.of(flow), owners.ownBucket(flow), now));
         if (!conflicts.isEmpty()) {

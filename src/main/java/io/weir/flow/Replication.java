@@ -10,10 +10,10 @@ public interface Replication {
     /** How long other nodes wait before they take over the flows of a peer that has shut down cleanly. */
     Duration LEAVE_GRACE = Duration.ofSeconds(30);
 
-    /** The link replaces any earlier link to the same peer. */
+    /** Reports that a link to a peer is up. It replaces any earlier link to that peer. */
     void up(PeerLink link);
 
-    /** Blocks while the input queue is full, which slows the peer down. */
+    /** Receives a frame from a peer. Blocks while the input queue is full, which slows the peer down. */
     void frame(NodeId peer, byte[] frame);
 
     /** Reports that the link to a peer is down. The peer itself may still be alive. */

@@ -7,8 +7,8 @@ package io.weir.flow;
 final class TransitDelay {
 
     /**
-     * Replication delays below this value are too small to be worth adding to a flow's age. The data path tolerates an
-     * age that is off by up to 500 ms.
+     * A replicated flow's age is corrected for the replication delay, unless the delay is below this value. The data
+     * path tolerates an error of up to 500 ms in the age.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 

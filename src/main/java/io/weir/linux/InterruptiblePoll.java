@@ -51,7 +51,7 @@ public final class InterruptiblePoll {
         return pollFds.get(JAVA_SHORT, 6) != 0;
     }
 
-    /** Builds a {@code struct pollfd[2]}. Each POLLIN int fills two 16-bit fields: "events" and "revents" (0). */
+    /** Builds a {@code struct pollfd[2]}. Writing POLLIN as an int sets the 16-bit "events" and zeroes "revents". */
     private MemorySegment pollFds() {
         return NativeFunction.ints(input.number(), Libc.POLLIN, wakeUp.number(), Libc.POLLIN);
     }

@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 /**
  * Tests whether an imported rule applies to a connection.
  *
- * @param keySets sets of server names or of client prefixes, used to speed up rule lookup. The test can pass only if
- *     the connection matches at least one element of each set
+ * @param keySets the server names or client prefixes that the test requires, used to speed up rule lookup. For example,
+ *     [{a.com, b.com}, {10.0.0.0/8}] means "the name is a.com or b.com, and the client is in 10.0.0.0/8"
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 

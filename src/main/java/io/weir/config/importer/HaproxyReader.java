@@ -30,7 +30,7 @@ final class HaproxyReader {
             "\\$(?:(?<bare>[A-Za-z_]\\w*)|\\{(?<name>\\.?\\w+)(?<words>\\[\\*])?(?:-(?<fallback>[^}]*))?})");
     private static final Pattern PREDICATE =
             Pattern.compile("(?<not>!?)\\s*(?<name>\\w+)(?:\\((?<arguments>[^()]*)\\))?");
-    /** An unset environment variable is tolerated in these directives, because the import ignores them. */
+    /** The import ignores these directives, so they may refer to environment variables that are not set. */
     private static final Set<String> IGNORED =
             Patterns.keywords("log log-format stats user group chroot pidfile description node");
 

@@ -18,8 +18,8 @@ final class HaproxyRules {
     private final RuleList<String> servers = new RuleList<>();
 
     /**
-     * The import errors of "accept" rules, by HAProxy phase. An error is reported only if a "reject" rule follows. With
-     * no later "reject", the "accept" rule is redundant, because HAProxy accepts by default.
+     * The errors of "accept" rules that could not be converted, by HAProxy phase. HAProxy accepts by default, so these
+     * errors matter only if a "reject" rule follows. Until then, they are not reported.
      */
     private final Map<String, Map<Directive, String>> unconvertedAccepts = new LinkedHashMap<>();
 

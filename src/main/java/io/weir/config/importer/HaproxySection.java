@@ -233,8 +233,8 @@ final class HaproxySection {
     }
 
     /**
-     * Each HAProxy backend has its own idle timeout, but a Weir proxy has only one, so use the longest. A backend may
-     * also have no timeout at all. In that case, remove :on-idle, so that Weir does not reset idle connections.
+     * Sets the proxy's idle timeout to the longest timeout of its HAProxy backends, because a Weir proxy has only one.
+     * If any backend has no timeout, removes :on-idle, so that Weir does not reset idle connections.
      */
     private void putIdleTimeout(List<HaproxySection> parts) {
         TreeSet<Long> times = new TreeSet<>();

@@ -95,8 +95,7 @@ final class KeepalivedMacros {
     }
 
     private void expandLoop(Directive loop, String arguments, Runnable body) {
-        // If keepalived's ~LST (a loop over a list) has several variables, the values for each iteration are enclosed
-        // in braces.
+        // A keepalived loop with several variables uses braces, as in ~LST({a, b}, {1, 2}, {3, 4}).
         boolean hasRows = arguments.strip().startsWith("{");
         List<List<String>> rows = Stream.of(arguments.strip().split(hasRows ? "}\\s*,?" : ",", hasRows ? 0 : -1))
                 .map(row -> Stream.of(row.replace("{", "").split(",", -1))

@@ -201,7 +201,7 @@ public final class KeepalivedReader {
         for (int i = 0; i < line.length() && (quote != 0 || "#!".indexOf(line.charAt(i)) < 0); i++) {
             char next = line.charAt(i);
             boolean isBrace = splitsBraces && (next == '{' || next == '}');
-            // An apostrophe without a closing one is ordinary text, for example in a password.
+            // An unmatched apostrophe, as in a password, does not start a quoted string.
             boolean opensQuote = quote == 0 && (next == '"' || (next == '\'' && line.indexOf(next, i + 1) > 0));
             if (next == quote || opensQuote) {
                 quote = quote == 0 ? next : 0;

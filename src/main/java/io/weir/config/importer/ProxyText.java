@@ -170,7 +170,8 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // Weir's wildcard listener is dual-stack, so deny the IP version that the imported listener did not serve.
+        // Weir's wildcard listener accepts both IPv4 and IPv6. The imported listener served only one, so deny the
+        // other.
         List<Cidr> toDeny = (routing.allow().isEmpty() ? List.of(otherFamily) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))

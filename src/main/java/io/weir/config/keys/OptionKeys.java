@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Reads a proxy's optional settings. Default values are omitted on output, so that older Weir versions can still read
- * the file unless it uses a newer option.
+ * Reads a proxy's optional settings. When a configuration is written, settings with default values are left out. This
+ * way, unused new options do not make the file unreadable for older Weir versions.
  */
 final class OptionKeys {
     private final Keys<Proxy> keys;

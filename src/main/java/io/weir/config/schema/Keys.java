@@ -172,7 +172,7 @@ public final class Keys<R> {
             }
         }
 
-        /** Only the collector uses the wrapped getter. Without a collector, returns a stub to save an allocation. */
+        /** Wraps a getter's result in Optional. Parsing needs no getter, so it gets a stub to save an allocation. */
         private <T> Function<R, Optional<T>> wrap(Function<R, T> value) {
             return collector == null ? _ -> Optional.empty() : value.andThen(Optional::of);
         }

@@ -36,9 +36,8 @@ final class TunnelRules {
         int guePort = draft.directReturn().guePort();
         for (Family outer : draft.tunnels()) {
             for (Family inner : Family.values()) {
-                // Filter only the tunnel types that Weir sets up, because other software may use the rest. For example,
-                // Weir sets up IPv6-in-IPv4 only if there is an IPv6 VIP. Its tunnel over IPv6 always carries both IP
-                // versions.
+                // Filter only the tunnel types that Weir sets up, because other software may use the rest. An IPv6
+                // tunnel always carries both IP versions. An IPv4 tunnel carries only the IP versions of the VIPs.
                 if (outer == Family.V6 || draft.vips().stream().anyMatch(vip -> vip.family() == inner)) {
                     int protocol = inner == Family.V4 ? IPV4_IN_IP : IPV6_IN_IP;
                     commands.add(onlyFromSenders(outer, "protocol_" + protocol, "meta l4proto " + protocol));

@@ -38,7 +38,7 @@ public record ObjectFiles(List<String> names, Map<String, byte[]> replacements) 
         try {
             URLConnection connection = url.openConnection();
             try (InputStream stream = connection.getInputStream()) {
-                // readAllBytes() would collect a jar entry in small pieces, and so allocate and copy megabytes twice.
+                // Read into an array of the exact size. readAllBytes() would allocate and copy these megabytes twice.
                 byte[] elf = new byte[connection.getContentLength()];
                 new DataInputStream(stream).readFully(elf);
                 return elf;

@@ -117,8 +117,8 @@ public final class Attachments {
     }
 
     /**
-     * Replaces the attached BPF programs one by one, starting with the interfaces that face the targets. Otherwise a
-     * new program could open a flow, and an old program might fail to recognize the target's reply.
+     * Replaces the attached BPF programs one by one. Target-facing interfaces go first, because an old program there
+     * might not recognize replies for the new programs' flows.
      *
      * @param onReplaced called after each replacement
      */
@@ -253,8 +253,8 @@ public final class Attachments {
     }
 
     /**
-     * Whether to attach XDP again after a NIC's settings have changed. If XDP is running, only a new MTU matters, as it
-     * can break the program. If XDP is not running, any change matters, as it may have made XDP possible.
+     * Whether to attach XDP again after a NIC's settings have changed. A NIC that runs XDP is reattached only after an
+     * MTU change, which can break XDP. Other NICs are retried after any change, because XDP may work now.
      */
     private boolean needsReattach(NetworkLink link, Nic before, Nic current) {
         boolean runsXdp = XdpHook.mode(pins, link.name(), link.index()).isPresent();

@@ -56,8 +56,8 @@ public final class Detach {
 
     /** Stops refreshing the ARP and NDP entries of next hops, unless another Weir instance is on this host. */
     private static void releaseNextHops(HostRecord record, List<String> messages) {
-        // All Weir instances share the neighbour entries. An instance that is forwarding with its daemon stopped still
-        // needs them, and cannot recreate them.
+        // Keep the neighbour entries if another Weir instance shares them. That instance may be forwarding while its
+        // daemon is stopped, and then could not recreate them.
         int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;
         if (released > 0) {
             messages.add(

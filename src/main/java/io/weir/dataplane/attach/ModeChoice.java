@@ -48,7 +48,7 @@ public final class ModeChoice {
                             + "): the data path cannot parse its packets; listen on another interface",
                     0);
         }
-        // On loopback, TC mode is forced by Weir, so the message must not attribute it to the user's :xdp-mode.
+        // Weir itself chooses TC mode for loopback, so the explanation must not mention the user's :xdp-mode.
         if (configured == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
             return new Attachment(configured, "loopback has no native XDP");
         }

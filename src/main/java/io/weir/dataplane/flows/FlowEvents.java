@@ -100,7 +100,7 @@ public final class FlowEvents implements EventSource {
     }
 
     private RawEvent.End end(MemorySegment record, int flags) {
-        // Rounding can make the idle time one jiffy too long.
+        // Subtract one jiffy, because rounding can make the reported idle time that much too long.
         long idle = Math.max(0, Event.IDLE.get(record) - 1);
         Duration duration = jiffies.duration(Event.DURATION.get(record));
         Flow.Totals totals = new Flow.Totals(

@@ -32,8 +32,8 @@ import java.util.function.LongSupplier;
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
     /**
-     * Recently changed entries are sent to peers. A new entry from a peer has its change time backdated by this much,
-     * so that the entry is not sent back.
+     * Entries received from a peer must not be sent back. Only recently changed entries are sent, so a new entry from a
+     * peer is backdated by this much.
      */
     private static final int BACKDATE_JIFFIES = 1 << 24;
 

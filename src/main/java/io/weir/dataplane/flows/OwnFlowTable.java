@@ -38,8 +38,8 @@ public final class OwnFlowTable implements OwnFlows {
         this.maps = maps;
         this.codec = codec;
         this.counters = new Counters(maps);
-        // The table id must survive a resize, because peers treat a new id as the loss of all flows. So derive it from
-        // the target map, which a resize keeps.
+        // If the table id changes, peers assume that this node has lost all its flows. A resize replaces the flow map
+        // but keeps the target map, so derive the id from the target map.
         this.tableId = bootId() ^ maps.map(MapShape.TARGETS).info().id();
     }
 
@@ -100,10 +100,10 @@ public final class OwnFlowTable implements OwnFlows {
     }
 
     private final class SlicedScan implements Scan {
-        /** In a full table, this many slices hold enough flows for one replication frame. */
+        /** The number of map reads per batch. If the flow table is full, a batch fills one replication frame. */
         private static final int SLICES_PER_BATCH = 4;
 
-        /** A standby node usually has only replicas, and need not read its whole table to find that out. */
+        /** If true, the scan is skipped. This is common on a standby node, which stores only its peers' flows. */
         private final boolean hasNoOwnFlows = count() == 0;
 
         private final MapSlices slices = FlowTable.slices(maps.map(MapShape.FLOWS));

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A target that is removed from the configuration must be kept while a peer has flows to it. This class looks for such
- * flows in a background thread.
+ * Finds out which targets the peers' flows use, by scanning the flow table in a background thread. This node must keep
+ * those targets even after they are removed from the configuration.
  */
 public final class ReplicaTargetScan implements AutoCloseable {
 
@@ -31,8 +31,8 @@ public final class ReplicaTargetScan implements AutoCloseable {
     private final TargetTable targets;
 
     /**
-     * The configured targets that had no replicated flows in the last scan. Storing the unused targets instead of the
-     * used ones keeps this set bounded, because peers may use any number of other targets.
+     * The result of the last scan: this node's targets that no peer uses. Storing the peers' targets instead could take
+     * unbounded memory.
      */
     private Optional<Set<Endpoint>> unusedTargets = Optional.empty();
 

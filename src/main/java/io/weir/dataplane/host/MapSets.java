@@ -96,7 +96,7 @@ public record MapSets(Path root) {
         });
     }
 
-    /** Call this once all programs use the new maps. */
+    /** Marks the new maps as active, by renaming their directory. Call this once all programs use them. */
     public void activate() {
         if (Files.isDirectory(next())) {
             rename(next(), active());

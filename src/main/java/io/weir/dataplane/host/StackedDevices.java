@@ -78,8 +78,8 @@ public final class StackedDevices {
      * other stacked devices, forged packets for 127.0.0.0/8 could bypass Weir's BPF filter.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
-        // keepalived creates its macvlans in private mode. So another macvlan cannot bypass Weir's filter by sending
-        // packets directly to this device.
+        // keepalived's macvlans use private mode, which blocks direct traffic from sibling macvlans. Such traffic would
+        // bypass Weir's BPF filter.
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);
     }
 

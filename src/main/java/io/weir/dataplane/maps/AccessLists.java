@@ -59,8 +59,7 @@ final class AccessLists {
     /**
      * Deletes the unused access lists.
      *
-     * @param isComplete whether {@code writtenIds} covers every list in the BPF map. If not, the map must be scanned to
-     *     find the other lists
+     * @param isComplete false if the BPF map may hold lists that this object does not know about; this forces a scan
      */
     void retain(Set<Long> used, boolean isComplete) {
         if (writtenIds.retainAll(used) || !isComplete) {

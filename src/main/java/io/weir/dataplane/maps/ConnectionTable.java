@@ -16,8 +16,8 @@ import java.util.function.IntPredicate;
 final class ConnectionTable {
 
     /**
-     * Deleting stale counters can take tens of milliseconds, so it is not done after every removal of a proxy or
-     * target. Up to this many removals share one cleanup.
+     * Stale counters are cleaned up after at most this many removals of proxies or targets. Cleaning up
+     * after every removal would be too slow, because a cleanup can take tens of milliseconds.
      */
     private static final int REMOVALS_PER_CLEANUP = 256;
 

@@ -16,8 +16,8 @@ public final class DelayedBinding {
     private DelayedBinding() {}
 
     /**
-     * Starts SNI routing. Keeps any existing SYN cookie secret, so that handshakes in progress can finish. Never keeps
-     * an older version's program, because its scratch memory layout may differ.
+     * Starts SNI routing. An existing SYN cookie secret is reused, so that handshakes in progress can finish. An
+     * existing BPF program is never reused, because an older version may lay out its scratch memory differently.
      *
      * @return an error if the kernel rejects the BPF program; SNI traffic is then dropped
      * @throws io.weir.linux.KernelException on any other failure

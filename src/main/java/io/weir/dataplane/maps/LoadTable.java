@@ -24,9 +24,9 @@ public final class LoadTable implements TargetLoads, AutoCloseable {
     }
 
     /**
-     * Advances every source port rotation (see {@code bpf/mode/port_rotation.h}) by an eighth of its cycle. Call this after
-     * an upgrade has copied the map. The old programs keep allocating ports until they are replaced, and the new
-     * programs would otherwise allocate the same ports again.
+     * Prevents the old and new BPF programs from allocating the same NAT source ports during an upgrade. Call this
+     * after copying the map. The old programs are still allocating ports, so each copied port counter skips an eighth
+     * of the port range. See {@code bpf/mode/port_rotation.h}.
      */
     public static void skipSourcePorts(BpfMaps maps) {
         int cycle = new Counters(maps).sourcePortsPerAddress();

@@ -16,10 +16,7 @@ final class MemberLists implements AutoCloseable {
     /** The size ratio between a Maglev table and its target list: a table of 1,600 slots gets a list of 100 entries. */
     private static final int SLOTS_PER_ENTRY = 16;
 
-    /**
-     * A Maglev table with at least this many slots gets a separate list of its targets. In a smaller table, scanning
-     * the slots finds the targets quickly enough.
-     */
+    /** A Maglev table with fewer slots than this gets no target list, because scanning its slots is fast enough. */
     private static final int MIN_SLOTS = 4 * SLOTS_PER_ENTRY;
 
     /** Stored in place of the target count if the targets do not fit into the list. */

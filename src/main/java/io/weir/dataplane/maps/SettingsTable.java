@@ -60,8 +60,7 @@ public final class SettingsTable implements AutoCloseable {
      */
     public void initialize(Jiffies jiffies, Sizes sizes, int buckets) {
         write(Settings.HZ, jiffies.hz());
-        // When reusing a flow table whose size differs from the configured size, keep the flow limit that was chosen
-        // for that table.
+        // A reused flow table may not have the configured size. In that case, keep its existing flow limit.
         if (buckets == sizes.buckets() || maxFlows() == 0) {
             writeHighWatermark(sizes.highWatermark());
             write(Settings.MAX_FLOWS, sizes.maxConnections());

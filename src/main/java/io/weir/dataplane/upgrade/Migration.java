@@ -145,15 +145,15 @@ final class Migration {
 
     /** Copies the flows from the old table to the new one. Skips flows that already have an up-to-date copy. */
     void copyFlows() {
-        // Skip flows that have ended (state REPLACED). Flows that an operator deleted are an exception: Weir needs
-        // their records to keep rejecting their packets.
+        // Skip flows that have ended (state REPLACED). But do copy flows that an operator deleted, so that Weir keeps
+        // rejecting their packets.
         adopt(flow -> !isInHandshake(flow)
                 && (flow.state() != FlowState.REPLACED || (flow.flags() & FlowAbi.FLOW_DELETED) != 0));
     }
 
     /**
-     * Whether the flow must wait for the second pass. A handshake advances in the old table until the switch, and the
-     * new programs would mistranslate its packets if they had a stale copy.
+     * Whether the flow is in its TCP handshake. Such flows are copied only after the old BPF programs have stopped. An
+     * earlier copy could become stale, and the new programs would then translate packets incorrectly.
      */
     private static boolean isInHandshake(OldFlow flow) {
         return flow.state() == FlowState.SYN_SENT || flow.state() == FlowState.SYN_RECEIVED;
@@ -184,7 +184,8 @@ final class Migration {
     }
 
     /**
-     * Updates the new flow table to show that this node owns any flows taken over from a peer during the upgrade.
+     * Handles a failover that happens during the upgrade. The old BPF programs may have taken over a peer's flows after
+     * those flows were copied. This method takes them over in the new table too.
      *
      * @param since the start of the upgrade, in jiffies
      */
@@ -195,7 +196,8 @@ final class Migration {
                     FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_CLAIM);
                 },
                 (_, _) -> {});
-        // Any flow that had traffic during the upgrade may have been taken over from a peer, so claim them all.
+        // Any packet can make this node take over a peer's flow. So claim all flows that had traffic during the
+        // upgrade.
         flows.forEach(flow -> {
             if (flow.state() == FlowState.ESTABLISHED && isAtOrAfter(flow.lastSeen(), since)) {
                 batch.add(flow);
@@ -259,8 +261,8 @@ final class Migration {
      * @param switchTime when the switch to the new programs began, in jiffies
      */
     void closeEnded(List<Migration> migrations, long switchTime) {
-        // The code below assumes that a flow has ended if the old table lacks it. That is wrong if the new table was in
-        // use before this migration (hasCopiedMaps is false), because the flow may have started in the new table.
+        // A flow counts as ended if it is in the new table but not in the old one. This test works only if the new
+        // table started out empty (hasCopiedMaps is true).
         if (!hasCopiedMaps || isExpiryPaused) {
             return;
         }

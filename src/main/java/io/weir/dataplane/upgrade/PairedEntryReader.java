@@ -27,8 +27,8 @@ import java.util.function.ObjIntConsumer;
 final class PairedEntryReader implements OldFlowReader {
 
     /**
-     * If a flow's client was active within this time, the flow is clearly not idle, so the time of its last reply is
-     * not read. This saves one map lookup per busy flow.
+     * A flow counts as busy if its client sent a packet within this time. A busy flow is not about to time out, so the
+     * reader skips the map lookup for the time of the last reply.
      */
     private static final long BUSY_SECONDS = 10;
 

@@ -64,8 +64,8 @@ import java.util.stream.Stream;
 public final class Takeover implements AutoCloseable {
 
     /**
-     * A safety margin for lag in the BPF clock. An upgrade's second pass copies the flows created since the first pass
-     * began, and also those created up to this many seconds earlier.
+     * An upgrade copies all flows, and then catches up on the flows created in the meantime. The catch-up looks back
+     * this many extra seconds, because the BPF clock can lag.
      */
     private static final int OVERLAP_SECONDS = 2;
 
@@ -130,8 +130,8 @@ public final class Takeover implements AutoCloseable {
         boolean hasSniMaps = Stream.concat(Stream.of(current), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (hasSniMaps) {
-            // As a side effect, this call loads the SNI program, which creates the SNI maps. Ignore any error that it
-            // returns: a failure affects only SNI routing.
+            // Load the SNI program in order to create its maps. Ignore the returned error, because it affects only SNI
+            // routing.
             objects.loadError(BpfObjects.HELLO);
         }
         if (isNew) {
@@ -151,7 +151,8 @@ public final class Takeover implements AutoCloseable {
                 onStep.accept(Step.COPIED);
             }
         } catch (RuntimeException e) {
-            // The old programs stay attached, and would drop unknown packets until the pause times out.
+            // The upgrade failed, so the old programs keep running. Resume their flow expiry now, because they drop
+            // unknown TCP packets while expiry is paused.
             forEachSettings(sources, SettingsTable::resumeExpiry);
             throw e;
         }
@@ -263,8 +264,8 @@ public final class Takeover implements AutoCloseable {
                 return table.jiffies();
             }
         }
-        // To measure HZ, we need the current jiffies, which the expiry timer records. Start that timer with the highest
-        // possible HZ, so that no flow expires early.
+        // Measuring HZ requires a running expiry timer, because the timer records the current jiffies. Until HZ is
+        // known, compute the timeouts with the highest possible HZ, so that no flow expires early.
         settings.writeTimeouts(Settings.Timeouts.DEFAULT, Jiffies.FASTEST);
         objects.startExpiry();
         Jiffies measured = Jiffies.calibrate(now(), System.nanoTime());

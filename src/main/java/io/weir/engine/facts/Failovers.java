@@ -65,8 +65,8 @@ public final class Failovers {
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
         status.groups().forEach(targets -> classify(proxy.name(), groups.next(), targets, needed, replaced));
-        // A target is drained when a backup replaces it. A drain cannot be limited to one group of the proxy, so the
-        // target stays drained even if another group needs it.
+        // A target can be in two groups: one has replaced it with a backup, and the other still needs it. Such a target
+        // stays drained, because a drain applies to the whole proxy.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::endDrain);
         replaced.stream().filter(this::isConfirmedDown).forEach(this::startDrain);
     }

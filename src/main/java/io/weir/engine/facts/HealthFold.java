@@ -33,8 +33,8 @@ final class HealthFold {
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.hasStatus(target, Status.UNKNOWN);
             Event.HealthChanged.Result result = change.orElse(null);
-            // A null result means that the target is no longer checked. Keep an UNKNOWN status, so that a target cannot
-            // skip its first health check by being removed and added again.
+            // A null result means that checks have stopped, so forget the target's status. But keep an UNKNOWN status.
+            // Otherwise, removing and re-adding a new target would let it skip its first health check.
             if (result == null && !isUnchecked) {
                 local.remove(target);
                 localFaults.remove(target);
@@ -154,7 +154,7 @@ final class HealthFold {
 
     /** Whether the target is confirmed unhealthy. A peer's unverified report does not count. */
     private static boolean isDown(@Nullable HealthStatus health, UnhealthyOrigin origin) {
-        // A peer's report may be wrong. Trusting it could send a healthy target through slow start.
+        // Ignore unverified reports, or a peer's false alarm would put a healthy target into slow start.
         return origin == UnhealthyOrigin.NONE && health != null && health.status() == Status.UNHEALTHY;
     }
 }

@@ -13,7 +13,7 @@ public final class StateMaps {
 
     private StateMaps() {}
 
-    /** The result is mutable. */
+    /** Returns the keys whose values match, as a mutable set. */
     public static <K, V> Set<K> keys(Map<K, V> map, Predicate<V> matches) {
         Set<K> keys = new HashSet<>();
         map.forEach((key, value) -> {

@@ -73,9 +73,9 @@ public final class ImageDiff {
         if (!installed.parameters().equals(image.parameters())) {
             writes.add(new Write.PutParameters(image.parameters()));
         }
-        // Ports precede targets. A peer's flow is forwarded as soon as its target exists, and the reply is recognized
-        // only if the target's port is flagged.
-        // Only add port flags here (see PortBits). Obsolete flags are cleared later, in removals().
+        // Write the port flags before the targets. Once a target exists, replicated flows can send packets to it, and
+        // the data path needs the port flag to recognize the replies. This step only sets flags (see PortBits);
+        // removals() clears the obsolete ones.
         new TreeMap<>(SharedMap.mayDiffer(image.ports(), installed.ports())).forEach((port, bits) -> {
             int before = installed.ports().getOrDefault(port, 0);
             if ((before | bits) != before) {

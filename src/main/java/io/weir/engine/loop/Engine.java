@@ -66,7 +66,7 @@ public final class Engine implements AutoCloseable {
         return mailbox.put(command);
     }
 
-    /** Never blocks or fails. */
+    /** Queues an observation, such as a health check result. Never blocks or fails. */
     public void report(Fact fact) {
         mailbox.put(fact);
     }

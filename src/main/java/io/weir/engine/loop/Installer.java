@@ -89,8 +89,8 @@ final class Installer {
                     hooks.put(name, hook);
                 }
             } else if (write instanceof Write.Detach(String name)) {
-                // After a failure on any interface, skip the remaining detaches. The change may be rolled back, and the
-                // old configuration needs those interfaces.
+                // Once an attach or detach has failed, detach no more interfaces. A rollback to the old configuration
+                // would need them.
                 if (newFailures.isEmpty() && tryHook(write, name, now, newFailures)) {
                     hooks.remove(name);
                 }

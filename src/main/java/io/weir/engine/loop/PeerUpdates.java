@@ -88,8 +88,8 @@ final class PeerUpdates {
         boolean wasHeld = old instanceof Circuit.Open open && open.held();
         if (after.circuit(target) instanceof Circuit.Open open) {
             boolean isNew = !(old instanceof Circuit.Open oldOpen) || oldOpen.since() != open.since();
-            // Do not tell peers if a failed health check or a fault on this host opened the circuit. The target may
-            // still work for them, and they run their own checks.
+            // Do not report the open circuit to peers if the cause is local: a failed health check, or a fault on this
+            // host. The target may still work for the peers, which run their own checks.
             boolean isLocal = after.checks().localFaults().contains(target) || failedChecks.contains(target);
             if (open.held() ? isNew || !wasHeld : isNew && !isLocal) {
                 decisions.add(new Decision.Opened(target, open.held(), open.why()));

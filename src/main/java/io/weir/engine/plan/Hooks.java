@@ -80,20 +80,19 @@ public record Hooks(Set<String> replies) {
     /**
      * Returns the interfaces on which the targets' replies arrive.
      *
-     * <p>Limitation: open connections are not considered. With {@code :cross-family}, replies from targets on this host
-     * arrive on lo. Turning that option off can remove lo from the result, and open connections to those targets then
-     * hang.
+     * <p>Limitation: the result ignores open connections. For example, turning {@code :cross-family} off can detach
+     * Weir from lo. Open cross-family connections to targets on this host then hang, because their replies use lo.
      */
     private List<String> replyInterfaces(State state) {
         Set<String> names = new HashSet<>(replies);
         boolean sharesFlows = state.settings().control().cluster().sharesFlows();
-        // Replies on lo need translating only if a target on this host is reached with source NAT. That happens if the
-        // flow is translated between IPv4 and IPv6, or was taken over from a peer.
+        // Targets on this host reply through lo. Weir must translate these replies only if the flow uses source NAT.
+        // There are two such cases: IPv4/IPv6 translation, and flows taken over from a peer.
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // A loopback target such as 127.0.0.1 needs Weir on lo only for translation between IPv4 and IPv6. Failover
-        // does not matter here, because flows taken over from a peer never have such a target.
+        // For a target such as 127.0.0.1, attach to lo only if a proxy translates between IPv4 and IPv6. This node
+        // never takes over a peer's flow to such a target.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Maintains the bitmap of listener ports. To keep open connections working, a removed listener's ports stay set until
- * its targets have no flows.
+ * Maintains the bitmap of listener ports. When a listener is removed, its open connections must keep working. So its
+ * ports stay in the bitmap until its targets have no flows left.
  */
 final class ListenerPorts {
 
@@ -69,8 +69,8 @@ final class ListenerPorts {
     }
 
     /**
-     * Returns the given targets plus those awaiting deletion. A peer may still have connections to the latter, and this
-     * node may take those connections over.
+     * Returns the given targets, plus all targets that are in the BPF map but not in the configuration. Those targets
+     * still matter, because this node may take over a peer's connections to them.
      */
     private Set<Integer> withUnconfigured(Set<Integer> targets) {
         Set<Integer> all = new HashSet<>(targets);
@@ -125,8 +125,8 @@ final class ListenerPorts {
         image.ports().forEach((port, flags) -> bits[port] = (flags & PortBits.LISTENER) == 0 ? 0 : flags);
         int highest = image.ports().keySet().stream().max(Integer::compare).orElse(0);
         for (int first = 1; first <= highest; first++) {
-            // Adjacent ports may belong to separate listeners. Merge them only if their block of 1,024 ports is known
-            // to contain a port range.
+            // Ports such as 80 and 81 may be one range or two separate listeners. The ranges() bitmap shows which
+            // blocks of 1,024 ports contain a range. Merge ports only in those blocks.
             boolean inRange = (image.parameters().ranges() >>> first / PORTS_PER_BLOCK & 1) != 0;
             int last = first;
             while (inRange && bits[first] != 0 && bits[last + 1] == bits[first]) {

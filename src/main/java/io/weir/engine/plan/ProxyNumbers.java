@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Assigns each proxy the id that identifies its routes in the BPF maps. When a proxy's listener changes, the old and
- * new routes briefly coexist. The proxy then gets a new id to keep them apart.
+ * Assigns an id to each proxy. The BPF maps store a proxy's routes under this id. A proxy may get a new id when its
+ * listener changes, so that its old and new routes stay separate during the update.
  */
 final class ProxyNumbers {
 

@@ -112,8 +112,8 @@ public record Retirements(
     }
 
     /**
-     * Returns the hooks to keep on interfaces that have no listeners left. These hooks switch to a newly configured
-     * mode only if it is AUTO or TC, because attaching in any other mode could fail.
+     * Returns the hooks for interfaces that have lost their listeners but still have connections. If the configured
+     * mode is AUTO or TC, the hooks use it. Otherwise they keep their current mode, because switching could fail.
      */
     Map<String, Hook> hooks(State state, Image installed) {
         XdpMode configured = state.settings().xdpMode();

@@ -15,10 +15,7 @@ import java.util.Set;
 /** Assigns each target an index in the BPF target map. Each update of the maps uses a new instance. */
 final class TargetNumbers {
 
-    /**
-     * The number of indices reserved for locally configured targets. The targets of flows replicated from peers also
-     * need indices, and must leave this many free.
-     */
+    /** The number of indices reserved for this node's configured targets. Peers' targets cannot use them. */
     private static final int RESERVED = 1_024;
 
     private final SharedMap.Edit<Endpoint, TargetId> targets;
@@ -61,8 +58,8 @@ final class TargetNumbers {
     }
 
     /**
-     * Assigns an index to the target of a peer's connection, unless the target map is nearly full. The target keeps its
-     * index as long as it has flows.
+     * Assigns an index to a peer's target, unless the target map is nearly full. The index is not freed until the
+     * target's flows have ended.
      */
     void retain(Endpoint endpoint, long now) {
         if (isKnown(endpoint) || pool.nextFree(inMaps::get) < State.TARGET_CAPACITY - RESERVED) {

@@ -32,8 +32,8 @@ record WeightInputs(
     }
 
     /**
-     * Whether to select targets by hashing only the client's address. Sticky tables need this too. Otherwise a new
-     * client's parallel connections could reach different targets before the client is added to the table.
+     * Whether to select targets by hashing only the client's address. This also helps with a sticky table: a new client
+     * has no table entry yet, but its parallel connections must all reach the same target.
      */
     boolean isByClient(boolean isPersistent) {
         return isPersistent || hasStickyTable && algorithm.hashes();
