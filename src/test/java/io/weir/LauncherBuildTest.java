@@ -109,8 +109,8 @@ class LauncherBuildTest {
     }
 
     @Test
-    void building_a_revision_leaves_the_working_tree_alone_if_the_build_directory_is_not_a_clone(
-            @TempDir Path directory) throws Exception {
+    void building_an_old_commit_does_not_change_the_working_tree(@TempDir Path directory) throws Exception {
+        // The build directory exists but is not a clone, so git could use the enclosing repository by mistake.
         String script = COMMIT_FUNCTION + """
                 . src/launcher/check.sh
                 ROOT=$1 TARGET=$1/target

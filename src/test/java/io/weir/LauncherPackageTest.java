@@ -73,12 +73,9 @@ class LauncherPackageTest {
                 """)).startsWith("native is not for a");
     }
 
-    /**
-     * Packaging copies the jars in order to build the JVM's class data sharing archive. This test interrupts that
-     * build.
-     */
+    /** Packaging builds the JVM's class data sharing archive from a temporary copy of the jars. */
     @Test
-    void interrupted_packaging_removes_its_temporary_copy_of_the_jars() throws Exception {
+    void temporary_jars_are_removed_if_packaging_is_interrupted() throws Exception {
         assertThat(bash("""
                 ROOT=$PWD TARGET=$PWD EMULATED=
                 mkdir -p "$JARS_OF_PACKAGE"
@@ -93,7 +90,7 @@ class LauncherPackageTest {
     }
 
     @Test
-    void a_cached_directory_is_rebuilt_only_if_its_inputs_changed_or_its_last_build_failed() throws Exception {
+    void the_build_cache_reuses_only_a_successful_build_with_the_same_inputs() throws Exception {
         assertThat(bash("""
                 cached part 1 echo first
                 cached part 1 echo unchanged

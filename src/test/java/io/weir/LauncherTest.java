@@ -268,8 +268,7 @@ class LauncherTest {
     }
 
     @Test
-    void the_launcher_trusts_another_users_files_inside_a_directory_that_only_root_can_enter(@TempDir Path tree)
-            throws Exception {
+    void the_launcher_accepts_any_file_owner_inside_a_root_only_directory(@TempDir Path tree) throws Exception {
         assumeTrue(isRoot(), "chown requires root");
         assertThat(checkTree(tree, "chown -R 1000:1000 $ROOT; chmod 700 $1").output())
                 .isEqualTo("built\n");

@@ -120,7 +120,7 @@ class MaintainerScriptsTest {
      */
     @ParameterizedTest
     @CsvSource({"false, false", "true, true"})
-    void the_installer_does_not_interrupt_traffic_by_starting_weir_with_no_proxies(
+    void postinst_does_not_replace_a_live_data_path_with_an_empty_configuration(
             String hasProxies, boolean expectsStart) throws Exception {
         Files.createFile(root.resolve("sys/fs/bpf/weir/links/tc-ingress@eth0"));
         stubCommand("weir", "[ $2 != --has-proxies ] || echo $HAS_PROXIES\n");
@@ -133,7 +133,7 @@ class MaintainerScriptsTest {
     }
 
     @Test
-    void postinst_does_not_start_the_service_if_its_empty_configuration_would_interrupt_traffic() throws Exception {
+    void postinst_detects_a_live_data_path_even_without_pinned_links() throws Exception {
         Path records = Files.createDirectories(root.resolve("run/weir/data-paths"));
         String name = root.resolve("sys/fs/bpf/weir").toString().substring(1).replace("/", "%2f");
         Files.writeString(records.resolve(name), "namespace\t1\t\ninterface\teth0\t2\n");

@@ -148,7 +148,7 @@ class SetupUndoTest extends SwitchoverFixture {
 
     @Test
     void undoing_a_setup_in_a_custom_etc_directory_keeps_the_state_files() throws IOException {
-        // This host's state files must survive, because a setup with --etc may have been meant for another host.
+        // "weir setup --etc DIR" may prepare files for another host. So undoing it must not touch this host's state.
         switchOver();
         Path revision = write("state/revisions/1", "past");
         assertThat(setup("--undo")).isZero();

@@ -14,8 +14,8 @@ public record Bgp(boolean enabled, int routeTable, Path controlSocket) {
     public static final Bgp DEFAULT = new Bgp(false, 179, Path.of("/run/bird/bird.ctl"));
 
     /**
-     * The highest routing table number that Weir may use for BGP. Weir adds blackhole routes to its table. Tables 253
-     * to 255 are excluded because the kernel routes real traffic with them, and the blackholes would drop it.
+     * The highest allowed routing table number. Weir adds blackhole routes to the table, so it must not use the
+     * kernel's own tables (253 to 255), where those routes would drop real traffic.
      */
     public static final int LAST_TABLE = 252;
 

@@ -112,8 +112,8 @@ public record HealthCheck(
     /** Returns a string that identifies this check across nodes and Weir versions. */
     public String identity() {
         return withCodes(expectedCodes.stream().sorted().toList()).values().stream()
-                        // Omit the options if they are the defaults. The string then matches that of a peer with an
-                        // older Weir version, which has no check options.
+                        // Older Weir versions have no check options. Omit default options, so that old and new versions
+                        // build the same string.
                         .filter(value -> !value.equals(CheckOptions.NONE))
                         .map(Object::toString)
                         .collect(Collectors.joining("\n"))

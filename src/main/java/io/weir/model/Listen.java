@@ -92,8 +92,8 @@ public record Listen(
     }
 
     /**
-     * Chooses this listener's interfaces. Prefers the configured ones, then those in a VIP's subnet, and finally all
-     * that have an address.
+     * Returns the interfaces to listen on. If none are configured, uses the interfaces in each VIP's subnet. If there
+     * are no such interfaces either, uses every interface that has an address.
      *
      * @param networks the subnets, by interface name
      */

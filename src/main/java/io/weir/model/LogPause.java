@@ -19,8 +19,8 @@ public final class LogPause {
     }
 
     /**
-     * Calls {@code writer} to log a message, unless the last message was too recent. The writer gets a text to append,
-     * which states how many messages were suppressed.
+     * Calls {@code writer} to log a message, at most once per interval. The writer receives a suffix to append, such
+     * as "; 5 more since the last such line".
      */
     public synchronized void write(Consumer<String> writer) {
         long now = nanoClock.getAsLong();

@@ -16,10 +16,7 @@ public final class SourceNetworks {
 
     private SourceNetworks() {}
 
-    /**
-     * Returns a warning if connections that use this NAT source address would break when BGP moves them to another
-     * node.
-     */
+    /** Returns a warning if this NAT source address would make connections break in a BGP failover. */
     public static Optional<String> risk(IpAddress address, Proxy proxy, Settings settings) {
         if (proxy.sourceAddresses(settings).stream().noneMatch(listed -> listed.family() == address.family())) {
             return Optional.of("connections of " + proxy.name() + " end when routers send them to another node: write"

@@ -163,8 +163,8 @@ readiness.start();
     }
 
     /**
-     * Reloads if the configuration file was edited during startup. Ignores edits to access list files, which show up as
-     * changed checksums.
+     * Reloads the configuration file if it was edited during startup. A change to an access list file alone does not
+     * trigger this reload.
      */
     private void reloadIfChanged(ConfigSource config) {
         try {

@@ -220,8 +220,8 @@ public final class Node implements AutoCloseable {
         this.operations = new NodeOperations(local, sharedConfig.revisions(), this::applySettings);
         clusterService.ifPresent(cluster -> {
             cluster.start(engine, probes, dataplane, scheduler);
-            // Resources close in reverse order. Add the cluster a second time, so that it closes before the engine,
-            // which it depends on.
+            // The cluster service uses the engine, so it must close first. Resources close in reverse order, so
+            // register the service again here.
             resources.add(cluster, ClusterService::close);
         });
 

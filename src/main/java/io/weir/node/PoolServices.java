@@ -19,7 +19,7 @@ final class PoolServices implements AutoCloseable {
 
     private static final long SCAN_INTERVAL_MS = 500;
 
-    /** How often to scan the session persistence table for expired entries while no proxy uses it. */
+    /** If no proxy uses the session persistence table, expired entries are removed at this longer interval. */
     private static final long IDLE_SCAN_INTERVAL_MS = 60_000;
 
     /** The minimum pause after a scan of the persistence table, as a multiple of the scan's duration. */

@@ -15,10 +15,7 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
 
     private static final double STEP = 0.25;
 
-    /**
-     * How strongly the weights react to uneven load. The value 2 reduces the load ratio of two targets to its cube
-     * root: for example, from 8:1 to 2:1.
-     */
+    /** How strongly the weights react to uneven load. With 2, an 8:1 imbalance settles at 2:1 (the cube root). */
     private static final double EXPONENT = 2;
 
     /** Limits each target's weight factor to between 1/4 and 4 times the mean, so that none is flooded or starved. */

@@ -95,8 +95,7 @@ public final class Maglev {
             this.skip = new int[order.length];
             this.slots = new int[size];
             this.taken = new long[(size + 63) / 64];
-            // The length of freeSlots affects only speed. A length proportional to the square root of the table size is
-            // fastest.
+            // Any array length would be correct. This one is tuned for speed.
             this.freeSlots = new int[(int) Math.sqrt(size / 5.0)];
             for (int rank = 0; rank < order.length; rank++) {
                 long hash = hash(names[order[rank]]);
@@ -108,8 +107,8 @@ public final class Maglev {
 
         int[] fill(int[] quotas, int[] order) {
             int rounds = Math.min(MAX_ROUNDS, Arrays.stream(quotas).max().orElseThrow());
-            // Spread each target's quota of slots evenly over the rounds. For example, a quota of 10 in 4 rounds is
-            // taken as 2, 3, 2, 3. The while loop computes due / rounds by repeated subtraction, which is faster here.
+            // Each target claims its slots evenly over the rounds: for example, 10 slots in 4 rounds as 2, 3, 2, 3. The
+            // while loop replaces a division, which would be slower.
             int[] carry = new int[quotas.length];
             int free = size;
             for (int round = 0; round < rounds; round++) {

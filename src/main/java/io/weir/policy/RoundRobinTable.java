@@ -30,7 +30,7 @@ public final class RoundRobinTable {
         if (cycle == 0 || cycle > defaults.getFirst() || defaults.getFirst() == 1) {
             return defaults;
         }
-        // With a whole number of cycles, no target is skipped or repeated when the table wraps around.
+        // Make the size a multiple of the cycle length, so that the order stays intact when the table wraps around.
         long size = cycle * Math.ceilDiv((long) SLOTS_PER_MEMBER * (weights.length + MEMBERS_FOR_COUNTS), cycle);
         return Stream.concat(Stream.of((int) size), defaults.stream()).toList();
     }

@@ -73,9 +73,8 @@ public sealed interface SharedFact {
     record Circuit(long epoch, boolean open, boolean held, String reason, HybridTime at) implements SharedFact {
 
         /**
-         * Ranks conflicting reports about a circuit. The epoch increases each time the circuit closes, so within one
-         * epoch, "open" is newer than "closed" and outranks it. A stale report therefore cannot close a reopened
-         * circuit.
+         * Decides which of two conflicting reports wins. Each epoch starts with a closed circuit, which may open later.
+         * So within an epoch "open" wins, and a delayed "closed" report cannot close the circuit again.
          */
         private static final Comparator<Circuit> ORDER = Comparator.comparingLong(Circuit::epoch)
                 .thenComparing(Circuit::open)

@@ -30,7 +30,7 @@ public final class Weights {
             }
         }
 
-        /** The target took over the weight of unavailable targets. {@code from} lists why those are unavailable. */
+        /** The target gets extra weight because other targets are unavailable. {@code from} lists the causes. */
         record Redistributed(Set<Cause> from) implements Reason {
             public Redistributed {
                 from = Set.copyOf(from);
@@ -64,10 +64,7 @@ public final class Weights {
             }
         }
 
-        /**
-         * All targets have failed, so Weir uses the configured weights. {@code own} is the failure cause of the target
-         * whose weight is being explained.
-         */
+        /** All targets have failed, so the configured weights apply. {@code own} is why this target failed. */
         record AllFailed(Cause own) implements Reason {
             @Override
             public String text() {
@@ -127,8 +124,8 @@ public final class Weights {
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);
-            // If no target is fully available, fall back to the configured weights. This keeps a single target with a
-            // half-open circuit breaker from getting all the traffic.
+            // If all targets are excluded or half-open, use the configured weights. Otherwise the first target whose
+            // circuit breaker became half-open would get all the traffic.
             exact[i] = anyAvailable ? share(candidate) : lastResortShare(candidate, rejects);
             if (!candidate.isSpare()) {
                 configured.accept(candidate.weightPerAddress());
@@ -186,7 +183,7 @@ public final class Weights {
      * configured weights. Otherwise the weights are scaled to a total of {@code SCALED_SUM} to limit rounding errors.
      */
     private static int[] parts(double[] exact) {
-        // Do not replace this with a plain sum: it rounds differently, and all Weir versions must get equal weights.
+        // All Weir versions must compute the same weights. Keep DoubleSummaryStatistics, as "+" rounds differently.
         DoubleSummaryStatistics stats = new DoubleSummaryStatistics();
         boolean areIntegers = true;
         for (double share : exact) {

@@ -98,8 +98,8 @@ public final class HealthProber implements AutoCloseable {
         private boolean hasRouteChanged;
 
         /**
-         * Set when a check fails, unless the cause is a missing route or link on this host. Cleared when the target is
-         * healthy again.
+         * Whether the target itself has failed a check since it was last healthy. A missing route or link on this host
+         * does not count.
          */
         private boolean hasTargetFault;
 
@@ -113,8 +113,7 @@ public final class HealthProber implements AutoCloseable {
 
         /** Whether this check may have failed only because our own link was still down. If so, it should be retried. */
         boolean mayHaveBegunWithoutLink(CheckResult result) {
-            // Infer the state of our link from the previous check's error, because link up/down events may arrive too
-            // late.
+            // The previous check's error tells us whether our link was down. The kernel's link events can be too late.
             return track.status() == Status.UNHEALTHY
                     && last.orElse(null) instanceof CheckResult.Failed previous
                     && previous.error().isLocalFault()
@@ -267,7 +266,7 @@ public final class HealthProber implements AutoCloseable {
         if (isOutdated || !entry.probe.equals(probe)) {
             enqueue(target);
         } else if (entry.mayHaveBegunWithoutLink(result)) {
-            entry.last = Optional.of(result); // makes the condition above false next time, so we retry only once
+            entry.last = Optional.of(result); // remember this failure, so that the check is retried only once
             enqueue(target);
         } else {
             entry.last = Optional.of(result);
@@ -281,8 +280,8 @@ public final class HealthProber implements AutoCloseable {
         long now = clock.getAsLong() / 1_000_000;
         switch (result) {
             case CheckResult.Passed _ -> {
-                // If the target failed only because this host's link was down, one passed check makes it healthy.
-                // Recovery must be fast, because keepalived may move the VIPs here seconds after the link is back.
+                // If only our own link was at fault, one passed check is enough to make the target healthy. We
+                // cannot wait for more, because keepalived may move the VIPs back here within seconds.
                 boolean wasUnreachable = entry.track.status() == Status.UNHEALTHY && !entry.hasTargetFault;
                 entry.track = (wasUnreachable ? HealthTrack.of(entry.probe.check()) : entry.track).after(true, now);
                 entry.hasTargetFault &= entry.track.status() != Status.HEALTHY;

@@ -41,8 +41,8 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns a copy of this probe that uses the proxy's PROXY protocol and DSR settings. By default, a probe of a
-     * separate health check port ignores these settings.
+     * Returns a copy that connects as the proxy's clients do, with the same PROXY protocol and DSR settings. By
+     * default, these settings do not apply if the check has a separate port.
      */
     public Probe behind(Proxy proxy) {
         List<Integer> codes = AnnotatedList.of(check.expectedCodes(), List.of(proxy), List.of());

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * Kills the processes that a health check command leaves behind. The command's whole session is killed, because
  * programs such as timeout(1) start their own process group.
  *
- * <p>Daemons, which have left the session, are killed only if the command did not exit by itself.
+ * <p>The command may also start a daemon in a new session. The daemon is killed only if Weir had to kill the command.
  */
 public final class ProcessReaper implements AutoCloseable {
 

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** The UDP health check. If no expected response is configured, it passes as long as no ICMP error arrives. */
+/** The UDP health check. If no expected response is configured, silence passes the check and an ICMP error fails it. */
 record UdpCheck() implements Check {
     private static final Pattern ANYTHING = Pattern.compile("(?s).");
 

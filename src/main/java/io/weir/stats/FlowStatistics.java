@@ -54,7 +54,7 @@ public final class FlowStatistics implements AutoCloseable {
 
     @Override
     public synchronized void close() {
-        stream.close(); // first, because events that are read after the writer has closed are never logged
+        stream.close(); // close the stream before the writer, so that the last events are still logged
         writer.ifPresent(AccessLogWriter::close);
     }
 }

@@ -29,7 +29,7 @@ public final class FlowStream implements AutoCloseable {
      */
     private static final long PAUSE_NANOS = 5_000_000L;
 
-    /** A node that replicates flows uses this shorter pause, so that its peers get updates quickly. */
+    /** Replaces {@link #PAUSE_NANOS} if flow replication is on, so that the peers get updates sooner. */
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
     /**
@@ -169,8 +169,8 @@ public final class FlowStream implements AutoCloseable {
      *
      * @param source the client as the target sees it
      * @param target empty if the target is unknown or the connection uses direct server return
-     * @param isDeleted true if this node has deleted the connection. The answer to a keepalive then provides the
-     *     sequence numbers for resetting both ends
+     * @param isDeleted true if this node has deleted the connection and must reset both ends. Weir learns the sequence
+     *     numbers for the RSTs from the keepalive replies
      */
     public record ProbeRequest(
             Flow.Peer client, Flow.Peer vip, Flow.Peer source, Optional<Endpoint> target, boolean isDeleted) {}

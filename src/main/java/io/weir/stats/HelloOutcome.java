@@ -16,7 +16,7 @@ public enum HelloOutcome {
     INCOMPLETE,
     /** The client abandoned the connection before a target was chosen. */
     ABANDONED,
-    /** The connection was still waiting for its ClientHello when a newer connection took its table entry. */
+    /** A newer connection evicted this one from the table before the ClientHello arrived. */
     EVICTED;
 
     public String text() {

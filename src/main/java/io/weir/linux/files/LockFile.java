@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 /**
  * A file lock that keeps other Weir processes out.
  *
- * <p>Older Weir versions lock a different file, so we lock that file too. A shared lock on it is enough to keep them
- * out. We avoid an exclusive lock there, because any user could block it by taking a read lock.
+ * <p>Older Weir versions use a different lock file. We take a shared lock on that file to keep them out too. An
+ * exclusive lock would be unsafe: any user could block Weir by holding a read lock on the old file.
  */
 public final class LockFile {
 

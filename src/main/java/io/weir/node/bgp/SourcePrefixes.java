@@ -9,12 +9,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Routes full NAT replies back to this node, using BGP. Each node announces host routes for its NAT addresses, plus the
- * whole NAT network. If a node fails, replies to its addresses follow the network route to the other nodes.
+ * Lists the prefixes to announce by BGP, so that replies reach this node in full NAT mode. Each node announces its own
+ * NAT addresses (such as 10.9.0.1/32) and the shared NAT network (10.9.0.0/24). If a node fails, replies to its
+ * addresses follow the /24 route to the other nodes.
  *
- * <p>After such a failover, PROXY protocol connections to a target on this host can stall. The target still replies to
- * the failed node's NAT address, so the replies take a detour through the router. They return on an unexpected
- * interface, so Weir's TCP state tracking ignores them as possibly forged.
+ * <p>Limitation: after a failover, a PROXY protocol connection can stall if its target runs on this host. The target
+ * still replies to the failed node's address, so each reply goes out to the router and comes back. It then arrives on
+ * the wrong interface, and Weir's TCP state tracking ignores it as possibly forged.
  */
 public final class SourcePrefixes {
 

@@ -46,7 +46,7 @@ public final class ConnectionResets {
 
     private Map<Place, Long> countsAtLastScan = Map.of();
 
-    /** The failed targets that were still in use at the previous scan, because no healthy target was left. */
+    /** The failed targets that Weir was using as a last resort at the previous scan. */
     private Set<Place> lastResorts = Set.of();
 
     public ConnectionResets(Engine engine, TrackedFlows flows, DataPathCounts counts) {
@@ -89,8 +89,8 @@ public final class ConnectionResets {
         if (!resetProxies.isEmpty()) {
             countActive(key -> resetProxies.contains(key.proxy()) && !healthy.contains(key), failed);
         }
-        // Reset the connections of targets that have just failed. Do so again if such a target gains connections while
-        // it is out of service. That happens when this node takes over a peer's flows.
+        // Reset a target's connections when the target fails. This node may later take over more connections from a
+        // peer. So repeat the reset if the count rises while the target is out of service.
         Set<Place> due = new HashSet<>();
         failed.forEach((key, count) -> {
             Long previous = countsAtLastScan.get(key);

@@ -76,8 +76,8 @@ final class HookSchedule {
             long pause = nextPause();
             dueAt = now + (verifiesSoon ? FIRST_PAUSE_MS : pause);
         } else if (error.isPresent()) {
-            // The hook's 'status' command fails until its 'take' command has moved the addresses to this host. So
-            // report the error only after a successful 'take'.
+            // The hook's 'status' command has failed. That is expected until its 'take' command has moved the addresses
+            // here, so report an error only if 'take' has already succeeded.
             if (takeAttempts > 0 && !hasTakeFailed) {
                 failure = Optional.of("'status' fails after a successful 'take' (" + error.get() + ")");
             }

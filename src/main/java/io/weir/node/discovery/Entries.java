@@ -53,8 +53,8 @@ final class Entries {
                     samePriority.stream().mapToInt(Service::weight).max().orElse(0);
             boolean hasZero = samePriority.stream().anyMatch(service -> service.weight() == 0);
             for (Service service : samePriority) {
-                // SRV answers can omit A or AAAA records. If the answer lacks an address family that this host name had
-                // before, resolve the name ourselves.
+                // An SRV answer may list only some of a host's addresses. If a whole address family has
+                // disappeared from the answer, look up the host name separately.
                 boolean hasAllFamilies = families(service.addresses())
                         .containsAll(families(previousAddresses.getOrDefault(service.host(), List.of())));
                 List<IpAddress> addresses = hasAllFamilies ? service.addresses() : List.of();

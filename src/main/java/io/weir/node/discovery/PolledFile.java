@@ -37,8 +37,8 @@ final class PolledFile {
     ReadResult poll(boolean isUrgent, boolean isDue, Supplier<Set<Integer>> knownPorts) {
         Map<String, Object> before = attributesAtPoll;
         attributesAtPoll = attributes();
-        // Avoid reading a half-written file: wait until it is unchanged between two polls. If the file is replaced by
-        // an atomic rename during that wait, it is safe to read at once.
+        // To avoid reading a half-written file, wait until two polls see the same attributes. Stop waiting if a rename
+        // replaces the file, because a rename is atomic.
         boolean isStable = isUrgent
                 || attributesAtPoll.equals(before)
                 || !before.equals(attributesAtRead) && !isSameFile(before, attributesAtPoll);

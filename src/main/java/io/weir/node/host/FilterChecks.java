@@ -139,8 +139,8 @@ public record FilterChecks(Optional<Firewall> firewall, List<IfAddress> addresse
     }
 
     /**
-     * Returns advice if the firewall would drop a target's replies. The data path forwards requests without conntrack
-     * seeing them, so the firewall never regards the replies as "established".
+     * Returns advice if the firewall would drop a target's replies. The client's packets bypass conntrack, so a rule
+     * that accepts "established" traffic does not match the replies.
      */
     private Optional<String> droppedReplies(Listen listen, String via, String oif, Endpoint target) {
         Family family = target.address().family();
@@ -211,7 +211,7 @@ public record FilterChecks(Optional<Firewall> firewall, List<IfAddress> addresse
         if (vip.family() != Family.V4
                 || holders.isEmpty()
                 || holders.contains(name)
-                // The VIP is on an interface stacked on this one, such as a macvlan.
+                // Do not warn if the VIP is on a child interface, such as a macvlan.
                 || forwarding.upperDevices().apply(name).stream().anyMatch(holders::contains)
                 || !interfacesWith(held -> held.network().contains(vip)).contains(name)) {
             return Optional.empty();

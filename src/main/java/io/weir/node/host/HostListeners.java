@@ -60,8 +60,7 @@ public final class HostListeners {
             if (parts.stream().noneMatch(Proxy::crossesFamilies)) {
                 return parts.stream();
             }
-            // The proxy was split into one part per VIP. Merge the parts again, because clients of its IPv6 VIP may
-            // need its IPv4 VIP as their NAT source address.
+            // Keep all VIPs in one proxy. A connection to the IPv6 VIP may use the IPv4 VIP as its NAT source address.
             List<IpAddress> vips = new ArrayList<>();
             parts.forEach(part -> vips.addAll(part.listen().addresses()));
             Proxy first = parts.getFirst();

@@ -32,8 +32,8 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to check whether a new target is behind an interface that Weir is not yet attached to. Attaching late
-     * is harmless: until then, the egress hook on the client side translates the target's replies.
+     * How often to check for new targets. Weir may have to attach to another interface to see their replies. A short
+     * delay is harmless, because the egress hook of the client-facing interface translates the replies in the meantime.
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
@@ -59,10 +59,7 @@ public final class HostWatch implements AutoCloseable {
     private Map<Integer, Endpoint> polledTargets = Map.of();
     private int pollCount;
 
-    /**
-     * @param onReport called with the current targets whenever their routes have been reported to the engine; must not
-     *     block
-     */
+    /** @param onReport receives the current targets after each report to the engine; must not block */
     public HostWatch(Engine engine, HostView host, Consumer<Set<Endpoint>> onReport) {
         this.engine = engine;
         this.host = host;
@@ -175,7 +172,7 @@ public final class HostWatch implements AutoCloseable {
         Set<IpAddress> local = host.addresses();
         for (Endpoint target : targets) {
             if (local.contains(target.address()) && !target.address().isLoopback()) {
-                // If this node takes over a peer's flows to a local target, Weir must handle the replies on lo.
+                // This target runs on this host. Weir must see its replies on lo after taking over a peer's flows.
                 paths.putIfAbsent(target, Sysctls.LOOPBACK);
             }
         }

@@ -51,7 +51,10 @@ record SourceChecks(
                 .flatMap(lines -> lines.map(Finding::problem));
     }
 
-    /** Warns if this host sends to DSR targets from the VIP. The targets own the VIP too, so they drop such packets. */
+    /**
+     * Warns if this host uses the VIP as its source address to reach DSR targets. A DSR target has the VIP too, and
+     * drops packets that come from its own address.
+     */
     private Stream<String> reachedFromVip() {
         return proxy.listen().address().stream()
                 .filter(vip -> proxy.directReturn().isPresent() && isRouteSource(vip))
@@ -175,8 +178,8 @@ record SourceChecks(
     }
 
     /**
-     * Warns about each NAT source address that is used for a target on this host, but is not assigned to this host. The
-     * target's replies to that address would leave the host instead of reaching Weir.
+     * Warns if a local target's replies would leave this host instead of reaching Weir. The target replies to the NAT
+     * source address, so that address must be assigned to this host.
      */
     private Stream<String> repliesLeaveHost() {
         Set<IpAddress.Family> crossed = SourceUses.crossedFamilies(proxy, targets);

@@ -115,13 +115,13 @@ public record SourceUses(
         Optional<IpAddress> vip = vips.stream().filter(route.get()::isInNetwork).findFirst();
         SourceUse asVip = new SourceUse(proxy.name(), vip, Origin.VIP, 1);
         SourceUse asHost = new SourceUse(proxy.name(), Optional.of(route.get().source()), Origin.HOST, 1);
-        // Targets in the VIP's subnet see the VIP as the NAT source address; other targets see this host's address.
-        // Both are possible with a wildcard listener, whose VIP is not known in advance.
+        // The NAT source address is the VIP if the target is in the VIP's subnet. Otherwise it is this host's address.
+        // A wildcard listener has no fixed VIP, so it may use either.
         Stream<SourceUse> sameFamily = vips.isEmpty() && route.get().network().isPresent()
                 ? Stream.of(asVip, asHost)
                 : Stream.of(vip.isPresent() ? asVip : asHost);
-        // With IPv4/IPv6 translation, take the first VIP of the target's family. That VIP is the NAT source address if
-        // it is in the target's subnet.
+        // IPv4/IPv6 translation considers only one VIP as the NAT source. For example, an IPv4 target sees the first
+        // IPv4 VIP, provided that the two share a subnet.
         boolean isFirstVip = vips.stream()
                 .filter(address -> address.family() == target.address().family())
                 .limit(1)

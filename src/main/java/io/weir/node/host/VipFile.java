@@ -47,8 +47,8 @@ public final class VipFile {
             return List.of();
         }
         HostAddresses host = HostAddresses.read();
-        // The master and the backup must write the same file, but only the master has the VIPs as /32 or /128
-        // addresses. So ignore such addresses when choosing each VIP's interface.
+        // Ignore /32 and /128 addresses when choosing each VIP's interface. They may be the VIPs themselves, which only
+        // the master has. The master and the backup must make the same choice.
         host.networks().removeIf(network -> network.equals(Cidr.of(network.address())));
         return floatingIps(desired, nodes.get())
                 .flatMap(address -> host.linkOf(address).stream().map(link -> Cidr.of(address) + " " + link))

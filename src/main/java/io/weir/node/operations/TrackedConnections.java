@@ -34,10 +34,7 @@ public final class TrackedConnections implements Connections {
 
     private static final int END_BATCH = 1024;
 
-    /**
-     * When connections are listed, the first scan of the flow table caches at most this many connection keys for later
-     * pages. They take up to 42 MB.
-     */
+    /** How many connection keys to prefetch at first when paging through the flow table. They take up to 42 MB. */
     private static final int READ_AHEAD = 1 << 20;
 
     private static final int GROWTH_FACTOR = 4;
@@ -123,7 +120,7 @@ public final class TrackedConnections implements Connections {
         if (limit < 1) {
             throw new IllegalArgumentException("the page size is " + limit + ", but must be 1 or more");
         }
-        // Read ahead only a little for the first page, because most callers never request a second.
+        // Most callers request only the first page, so prefetch only a few keys for that page.
         Listing listing = after.map(key -> take(filter, key).orElseGet(() -> new Listing(filter, after, readAhead)))
                 .orElseGet(() -> new Listing(filter, after, (int) Math.min(2 * (limit + 1L), readAhead)));
         boolean isCached = false;
@@ -225,8 +222,8 @@ public final class TrackedConnections implements Connections {
 
         private SortedCursors scan() {
             close();
-            // Fast path: with no filter, collect every key without decoding its flow. The keys of expired flows then
-            // take up buffer space too, so do this only if the buffer is large.
+            // Without a filter, it is faster to collect the keys without decoding the flows. But expired flows cannot
+            // be skipped that way, and waste buffer space. So use this shortcut only with a large buffer.
             boolean keysOnly = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             buffer = Optional.of(sorted);

@@ -245,8 +245,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Waits for a configuration change, then requests the peers' flows again. Before the change, this node may have
-     * discarded flows whose proxy or target it did not know.
+     * Waits until the proxies or targets change, then fetches the peers' flows again. This node may have discarded some
+     * of those flows earlier, because their proxy or target was not configured yet.
      */
     private void awaitConfiguration(Engine engine, ReplicationThread replication, ReplicaTargets targets)
             throws InterruptedException {
@@ -286,8 +286,8 @@ public final class ClusterService implements AutoCloseable {
         if (membership.peers().isEmpty()) {
             return Optional.empty();
         }
-        // The check for orphans (connections of dead nodes) can reveal that a peer is no longer in sync. So call
-        // missingConnections() again afterwards.
+        // Call missingConnections() twice. While we wait, a peer may take over a dead node's connections ("orphans"),
+        // and we need copies of those too.
         return missingConnections().or(orphans::blocker).or(this::missingConnections);
     }
 
@@ -340,8 +340,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Divides the NAT source ports among the live nodes when a node joins. Not called when a node fails, because the
-     * failed node's connections may still use their ports.
+     * Gives each live node a share of the NAT source ports. This happens only when a node joins. A node's failure does
+     * not free its ports, because its connections may still be open.
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.liveNodes());

@@ -24,8 +24,8 @@ public final class InitialSync {
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * A longer {@link #STALL_TIMEOUT}, which gives the peers time for two attempts to take over a dead node's
-     * connections.
+     * Replaces {@link #STALL_TIMEOUT} if the peers must first take over a dead node's connections. It is long enough
+     * for two takeover attempts.
      */
     private static final Duration ORPHAN_TIMEOUT =
             Replication.LEAVE_GRACE.multipliedBy(2).plus(STALL_TIMEOUT);
@@ -45,7 +45,7 @@ public final class InitialSync {
     /**
      * Starts waiting for the peers' state.
      *
-     * @param resumed true if that state survived a restart
+     * @param resumed true to skip the wait, because the node was already in sync before this process started
      * @param exclusion supplies the reason why this node cannot join the cluster, or empty
      * @param missing supplies a description of the state that has not arrived yet, or empty
      * @param progress a counter that rises as data arrives

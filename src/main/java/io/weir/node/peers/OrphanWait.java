@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Makes a starting node wait until its peers have taken over all orphans: connections whose node is gone. Until an
- * orphan has a new owner, no peer sends it to the starting node. Not thread-safe.
+ * Delays a node's readiness at startup until its peers have taken over the connections of dead nodes ("orphans"). Peers
+ * replicate only the connections that they own, so the starting node would otherwise miss the orphans. Not thread-safe.
  */
 final class OrphanWait {
 

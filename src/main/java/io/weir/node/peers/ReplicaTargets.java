@@ -20,8 +20,8 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * Adds the targets of the peers' TCP connections to this node's BPF map. Without its target, a connection would hang
- * after a failover.
+ * Prepares this node to take over its peers' TCP connections, by adding their targets to the local BPF map. A
+ * connection would hang after a failover if its target were missing from the map.
  *
  * <p>Adding a target can fail, for example if the map is nearly full. Such a failure does not show up in the metric
  * {@code lb_unprotected_connections}, but {@code weir standby} detects it before a planned failover.
@@ -33,8 +33,8 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     /**
      * Tells the engine which targets the peers are using.
      *
-     * <p>Skips proxies with {@code :on-unhealthy :reset}. They would reset working connections, because a target counts
-     * as unhealthy if it is missing from this node's configuration.
+     * <p>Skips proxies with {@code :on-unhealthy :reset}. A peer's target may be missing from our configuration. With
+     * that option, Weir would treat the target as unhealthy and reset its working connections.
      */
     void onReplicasStored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();
@@ -69,8 +69,8 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     }
 
     /**
-     * Repairs a race: the engine frees a target that has no flows, and just then a peer replicates a flow that uses
-     * this target. This method finds such targets and asks the engine to restore them.
+     * Restores targets that the engine has freed too early. The engine frees a target when no flow uses it, but a peer
+     * may send a new flow for that target at the same moment.
      */
     void onTargetsChanged(Snapshot before, Snapshot after) {
         Set<Endpoint> freed = new HashSet<>(before.targets().values());

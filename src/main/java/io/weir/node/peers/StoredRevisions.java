@@ -104,8 +104,7 @@ public record StoredRevisions(
             }
             Revision plain = firstRevision(local, file);
             Desired desired = read(plain, local.settings(), listDir, Map.of());
-            // Embed the allow and deny lists in the revision. Do not record which node read the lists, because every
-            // node must build an identical revision.
+            // Embed the allow and deny lists without this node's name, so that all nodes build the same first revision.
             List<StoredList> stored = StoredList.usedBy(desired).values().stream()
                     .map(StoredList::of)
                     .toList();

@@ -69,8 +69,8 @@ public final class BackupTraffic {
     /**
      * Returns the VIPs whose traffic should go to another node, keyed by proxy number.
      *
-     * <p>A node that is master of any VRRP instance returns only on-link VIPs. For the other VIPs, it may be the
-     * router's intended next hop.
+     * <p>A VIP outside the local subnets is included only if this node is not master of any VRRP instance. Routers may
+     * send such a VIP's traffic to any master on purpose.
      */
     static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =
@@ -103,13 +103,13 @@ public final class BackupTraffic {
                 shared.add(key.target());
             }
         });
-        // Ignore targets that also serve this node's own VIPs. Their packets would be mistaken for traffic to another
-        // node's VIP.
+        // Packets are counted per target, not per VIP. If a target also serves one of our own VIPs, we cannot tell
+        // which VIP its packets belong to. So ignore that target.
         targets.removeAll(shared);
         Map<Integer, Long> packetsNow = new HashMap<>();
         counts.targets(targets).forEach((target, traffic) -> {
-            // Do not count the replies of a target on this host. They pass through here even if all client traffic goes
-            // to another node.
+            // If the target runs on this host, ignore its replies. This node sees them even if the clients connect
+            // through another node.
             long replies = isLocal.test(target) ? 0 : traffic.reverse().packets();
             packetsNow.put(target, traffic.forward().packets() + replies);
         });

@@ -43,8 +43,8 @@ public final class ForwardingOff {
     }
 
     /**
-     * Returns a reason to fail over if no proxy can work because IP forwarding is off. Returns empty if some proxies
-     * still work. A partial failure does not justify a failover, because the peer may have the same problem.
+     * Returns a reason to fail over if disabled IP forwarding breaks every proxy. If some proxies still work, this node
+     * keeps its VIPs, because the peer may have the same problem.
      */
     public Optional<String> totalFailure() {
         return totalFailure;

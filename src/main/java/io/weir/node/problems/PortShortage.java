@@ -10,10 +10,7 @@ import java.util.Optional;
 /** Detects that new connections are refused for lack of source ports. Not thread-safe. */
 public final class PortShortage {
 
-    /**
-     * How long the port shortage warning lasts after a refused connection. It must not clear between a client's
-     * retries.
-     */
+    /** How long the warning lasts after a refused connection: long enough not to flap while a client retries. */
     private static final long REPORT_FOR_MS = 30_000;
 
     private final DataPathCounts counts;

@@ -39,7 +39,7 @@ final class ProxyGroups {
     private static final Comparator<Flow> BY_IDLE_TIME =
             Comparator.comparing(Flow::idle).thenComparing(Flow::age);
 
-    /** One pool for each distinct set of targets and weights. */
+    /** The pools to rebalance. Groups with the same targets and weights share a pool. */
     final Map<Map<Endpoint, Integer>, TargetPool> pools = new LinkedHashMap<>();
 
     /** The groups that cannot be rebalanced because they use session persistence. */

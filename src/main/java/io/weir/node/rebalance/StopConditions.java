@@ -31,8 +31,8 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
         if (current.isEmpty() || !state.desired().equals(Optional.of(groups.configuration()))) {
             return Optional.of("the configuration has changed");
         }
-        // If all targets fail at once, Weir keeps using them all, so hasSameTargets() sees no change. temporaryWeight()
-        // detects that case.
+        // hasSameTargets() misses one case: if all targets fail at once, they all stay in use as a last resort. So
+        // check temporaryWeight() too.
         if (!current.get().hasSameTargets(groups)
                 || current.get().temporaryWeight().isPresent()) {
             return Optional.of("a target has failed, or was drained, added or removed");
@@ -43,8 +43,8 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
     }
 
     /**
-     * Returns a reason to stop the rebalance if it moves clients to a failing target. Looks at failed connections,
-     * because health checks may be slow or disabled. Detecting a target that does not answer at all can take up to
+     * Returns a reason to stop if the rebalance is sending clients to a broken target. Health checks may be slow or
+     * disabled, so this method counts failed connections instead. A silent target may go unnoticed for up to
      * {@code :syn-timeout-sec}.
      */
     private Optional<String> newFailure() {

@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * The configuration file as read at startup. An unusable access list falls back to its last good content, with a
- * warning.
+ * The configuration file as read at startup. If an access list file is unusable, Weir uses the last good copy and adds
+ * a warning.
  */
 public record NodeFile(ConfigFile content, List<String> listWarnings) {
 

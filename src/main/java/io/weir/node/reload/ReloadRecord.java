@@ -83,8 +83,7 @@ public final class ReloadRecord {
 
     /** Saves a copy of the configuration file, to detect later edits. */
     public void recordNodeFile(Desired content) {
-        // The copy is needed only with :revisions, where the node runs the cluster's configuration instead of its own
-        // file.
+        // Only :revisions needs this copy, because the running configuration then comes from the cluster, not the file.
         if (content.settings().revisions()) {
             write(nodeFile(file), List.of(ConfigText.compact(content)));
         }

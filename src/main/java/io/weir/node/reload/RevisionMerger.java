@@ -31,7 +31,7 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
 
     private static final int MAX_ATTEMPTS = 4;
 
-    /** A reload is retried only if it fails within this time. A quick failure suggests a race with another reload. */
+    /** An access list update is retried only if it fails this quickly, which suggests a race with another reload. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -78,8 +78,8 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
     }
 
     /**
-     * Whether the operator has edited cluster-wide settings in the file. To count as edited, they must differ from the
-     * previous file, from the running configuration and from the defaults.
+     * Whether the operator has edited the file's cluster-wide settings. Returns false if these settings match the
+     * previous file, the running configuration or the defaults.
      */
     static boolean hasSharedEdits(Desired file, Desired previous, Desired running) {
         return Stream.of(previous, running, new Desired(List.of(), Settings.DEFAULT))
@@ -90,8 +90,8 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long startNanos = System.nanoTime();
             try {
-                // A rollback needs the old contents of the access lists, but revisions from older Weir versions do not
-                // store them. The first call changes no list, and only saves the current contents in a revision.
+                // First save the current access lists in a revision, so that a rollback can restore them. (Older Weir
+                // versions did not save them.) Then apply the new lists.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

@@ -37,8 +37,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Older Weir versions wrote no state file, so this class infers target states from the Maglev tables that such a
- * version left behind. For example, a healthy target that is missing from the tables was probably drained.
+ * Recovers the targets' states after an upgrade from a Weir version that had no state file. The states are inferred
+ * from the old Maglev tables. For example, if a healthy target is missing from the tables, it was probably drained.
  */
 record InheritedWeights(Image image, Desired desired, StoredState state, long now) {
 
@@ -79,8 +79,8 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
     }
 
     /**
-     * Finds the targets that are missing from the previous Weir version's Maglev tables and need a health check. As a
-     * side effect, marks the targets in those tables as healthy.
+     * Looks up the targets in the previous Weir version's Maglev tables. A target that has slots is marked as healthy.
+     * For a target that is missing for no known reason, returns a health check to run.
      */
     private Map<ProxyTarget, Probe> targetsWithoutSlots(Function<String, List<IpAddress>> addresses) {
         Observed names = Observed.EMPTY.withNames(desired.proxies().stream()

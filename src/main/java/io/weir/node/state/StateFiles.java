@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The state files that {@code weir setup --undo} may delete. The node id's file is not among them: if the id changed,
- * peers would report the old id as a dead node.
+ * The state files that {@code weir setup --undo} may delete. The node-id file must stay. Without it, the node would get
+ * a new id, and its peers would report the old id as dead.
  *
  * @param revisions the revision files; delete them in this order to avoid dangling references
  * @param services the files for access lists, discovered targets, drains and standby

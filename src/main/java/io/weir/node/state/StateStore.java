@@ -158,8 +158,8 @@ public final class StateStore implements AutoCloseable {
             observed = StoredState.healthPart(state);
             observedState = state;
         }
-        // Write the health file last, because older Weir versions kept the drains there. The drains must be safe in the
-        // state file before the health file is overwritten, or a crash could lose them.
+        // Write the health file after the state file. After an upgrade, the old health file may hold the only copy of
+        // the drains. If we overwrote it first, a crash could lose them.
         healthFile.write(observed);
     }
 
@@ -167,7 +167,7 @@ public final class StateStore implements AutoCloseable {
         runWithTimeout(this::store);
     }
 
-    /** Uses a separate thread, so that interrupting the caller cannot abort a write. */
+    /** Runs the task on its own thread, so that interrupting the caller cannot abort a file write. */
     private static void runWithTimeout(Runnable task) {
         Interrupts.await(() -> {
             if (!Thread.ofVirtual().name("weir-state-flush").start(task).join(FLUSH_TIMEOUT)) {

@@ -166,8 +166,8 @@ public final class VipWatch implements AutoCloseable {
     }
 
     /**
-     * Forgets the other VRRP instances when keepalived restarts, because they may no longer be configured. A restart is
-     * assumed if all instances were stopped and one now reports another state.
+     * Detects a restart of keepalived: all VRRP instances were stopped, and now {@code instance} is running. In that
+     * case, forgets all other instances, because the new keepalived configuration may not have them.
      */
     private void forgetOthersIfRestarted(String instance, Told reported) {
         if (reported != Told.STOP && roles.values().stream().allMatch(VipRole.Stopped.class::isInstance)) {
