@@ -43,7 +43,7 @@ class ControlPartTest {
     }
 
     @Test
-    void a_failure_of_the_baseline_build_aborts_the_benchmark_only_if_that_build_is_a_release() throws Exception {
+    void a_benchmark_tolerates_a_failing_baseline_only_if_the_baseline_is_unreleased() throws Exception {
         Row row = compareWith(REVISION, 2, 1, FAILS, 2);
 
         assertThat(row.values()).containsOnlyKeys("weir");

@@ -24,14 +24,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A test cluster on loopback addresses, connected by {@link TcpRelays} that can be cut. Node 1 is called {@code lb-1}, and
- * so on. Each node has all others as seeds.
+ * A test cluster on loopback addresses. The nodes connect through {@link TcpRelays}, so that a test can simulate a
+ * partition. They are named lb-1, lb-2 and so on. Each node has all others as seeds.
  */
 public final class LoopbackCluster implements AutoCloseable {
 
     public static final Keyring KEYS = Keyring.parse("keys", "01".repeat(32));
 
-    /** Detects a dead node in about two seconds. */
+    /** Failure detector settings that detect a dead node in about two seconds. */
     static final Detection FAST_DETECTION = new Detection(Duration.ofMillis(250), Duration.ofMillis(150), 2, 3);
 
     private static final Gossip GOSSIP =

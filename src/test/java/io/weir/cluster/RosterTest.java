@@ -65,7 +65,7 @@ class RosterTest {
     }
 
     @Test
-    void a_peer_may_be_contacted_at_an_alias_address_only_until_it_joins_the_cluster() {
+    void connecting_to_an_existing_member_through_a_vip_is_refused() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.checkDialed(vip, LB2, ADDRESS)).isEqualTo(DialResult.WANTED);
         peers.added(LB2, BOOT_ID, ADDRESS, 0);
@@ -108,7 +108,7 @@ class RosterTest {
      * must not be declared dead at that point.
      */
     @Test
-    void a_restarted_node_is_declared_dead_only_if_its_new_process_does_not_join_in_time() {
+    void a_restarting_node_gets_time_to_rejoin_before_it_is_declared_dead() {
         peers.added(LB2, BOOT_ID, ADDRESS, 0);
         peers.onHandshake(LB2, LATER_BOOT_ID, ADDRESS);
         assertThat(peers.removed(BOOT_ID, 0)).isEmpty();
@@ -137,7 +137,7 @@ class RosterTest {
     }
 
     @Test
-    void the_name_of_a_live_node_can_be_reused_only_at_the_same_address() {
+    void a_node_at_another_address_cannot_take_the_name_of_a_live_node() {
         peers.added(LB2, BOOT_ID, ADDRESS, 0);
         assertThat(peers.isTaken(LB2, LATER_BOOT_ID, OTHER_ADDRESS)).isTrue();
         assertThat(peers.isTaken(LB2, LATER_BOOT_ID, ADDRESS)).isFalse();

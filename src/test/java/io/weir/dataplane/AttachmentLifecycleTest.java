@@ -90,9 +90,9 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
                 .endsWith("0\n");
     }
 
-    /** A restart reuses the veth pair. If the pair is deleted, Weir creates it again. */
+    /** Weir queues IP fragments on a veth pair. It reuses the pair after a restart, and recreates a deleted pair. */
     @Test
-    void the_veth_pair_that_queues_fragments_exists_until_the_data_path_is_detached() throws Exception {
+    void the_fragment_queue_exists_until_the_data_path_is_detached() throws Exception {
         String listCommand = "ip -br link | grep -o 'weir-[0-9a-f]*-[01]@' | sort";
         String vethNames = inNamespace(() -> {
             open(settings).close();

@@ -92,7 +92,7 @@ class HalfOpenTargetsTest {
     }
 
     @Test
-    void a_drain_waits_at_most_30_seconds_for_a_target_to_acknowledge_a_proxy_protocol_header() {
+    void a_stalled_proxy_protocol_handshake_delays_a_drain_by_at_most_30_seconds() {
         var proxyProtocol = new OldFlow.Translation(FlowAbi.MODE_PROXY_V2, FlowAbi.SOURCE_NONE, 0, 0, 0);
         put(
                 halfOpen(40001, Protocol.TCP, FlowState.SYN_RECEIVED, proxyProtocol),
@@ -122,8 +122,8 @@ class HalfOpenTargetsTest {
     }
 
     private void assertSlowScansAreThrottled() {
-        // These are the fake clock's readings. A scan runs from 0 to 2 s, and the pause after it must be ten times as
-        // long. So the next scan is allowed at 22 s, but not at 21 s.
+        // After a flow table scan, Weir pauses for ten times the scan's duration. With these fake clock readings, the
+        // first scan runs from 0 s to 2 s. So the next scan is allowed at 22 s, but not at 21 s.
         Iterator<Long> seconds = List.of(0L, 0L, 2L, 2L, 21L, 22L, 24L).iterator();
         HalfOpenTargets slow = halfOpenTargets(() -> 0, () -> seconds.next() * 1_000_000_000L);
         assertThat(LongStream.generate(() -> slow.count(4, 7)).limit(4)).containsExactly(0L, 0L, 1L, 0L);

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 @KernelTest
 class PeerFlowsRestartTest extends PeerFlowsFixture {
 
-    /** The offsets must survive a restart, a failover and a resize of the flow table. */
+    /** A flow's TCP sequence number offsets must survive a restart, a failover and a resize of the flow table. */
     @Test
     void a_replicated_flow_keeps_its_tcp_sequence_offsets() {
         Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(0xfedcba98, 0xc8));

@@ -35,12 +35,15 @@ import org.junit.jupiter.api.Test;
 @KernelTest
 class PeerFlowsTest extends PeerFlowsFixture {
 
-    /** Most of these flows have a twin that differs in one field, so a wrong hit in the decoder's cache would show. */
+    /**
+     * The flow decoder caches the VIP, target and proxy of recent flows. To detect false cache hits, this test uses
+     * many flows with nearly identical values.
+     */
     @Test
     void a_table_scan_returns_the_correct_vip_target_and_proxy_of_each_flow() {
         Map<Integer, String> proxies = Map.of(3, "web", 259, "api");
         List<FlowRecord> sent = new ArrayList<>();
-        // The flow record has the same 32-bit hash for both IPv6 addresses.
+        // A flow record stores a 32-bit hash of an IPv6 address. These two IPv6 addresses have the same hash.
         for (String target : List.of("10.0.0.1", "10.0.0.2", "2001:db8::1:0:2", "2001:db8::2:0:1")) {
             for (int i = 0; i < 2000; i++) {
                 FlowRecord flow = new FlowRecord(
@@ -119,7 +122,7 @@ class PeerFlowsTest extends PeerFlowsFixture {
      * replicated from peers.
      */
     @Test
-    void a_lookup_by_keys_returns_only_local_flows() {
+    void looking_up_flows_by_key_skips_replicated_flows() {
         try (KernelDataplane dataplane = open(FLOWS)) {
             KernelReplicaTable replicas = dataplane.replicas(() -> PROXIES);
             replicas.put(
@@ -146,7 +149,7 @@ class PeerFlowsTest extends PeerFlowsFixture {
     }
 
     @Test
-    void a_node_without_a_full_nat_listener_can_store_and_take_over_the_full_nat_flows_of_a_peer() {
+    void taking_over_full_nat_flows_does_not_require_a_full_nat_listener() {
         Flow.Peer vip = flow(1).vip();
         Optional<TranslatedSource> source =
                 Optional.of(new TranslatedSource(new Flow.Peer(vip.address(), 20_000), false));

@@ -19,7 +19,10 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests connections whose handshake begins before the first copy of the flow table, and completes after it. */
+/**
+ * Tests TCP handshakes during a resize of the flow table. The client sends its SYN before Weir starts to copy the
+ * flows. The handshake completes between the two passes of the copy.
+ */
 @LabTest
 class TableCopyHandshakeTest extends TakeoverFixture {
 
@@ -37,7 +40,7 @@ class TableCopyHandshakeTest extends TakeoverFixture {
     }
 
     @Test
-    void a_connection_with_a_proxy_header_loses_no_data() throws Exception {
+    void a_proxy_protocol_connection_loses_no_data_during_a_flow_table_resize() throws Exception {
         lab.inNamespace("lb", this::open).close();
 
         Settings resized = lab.settings().withMaxConnections(50_000);
@@ -70,7 +73,9 @@ class TableCopyHandshakeTest extends TakeoverFixture {
                 accepted.getInputStream().skipNBytes(PROXY_HEADER_BYTES);
                 client.configureBlocking(true);
                 client.finishConnect();
-            } else if (step == Step.EXPIRY) { // Weir drops this data, so the target's FIN must not acknowledge it
+            } else if (step == Step.EXPIRY) {
+                // The new BPF programs do not know this flow yet, so they drop the client's data. The target's FIN must
+                // not acknowledge that data, or the client would never retransmit it.
                 client.socket().getOutputStream().write(DATA);
                 accepted.shutdownOutput();
             }

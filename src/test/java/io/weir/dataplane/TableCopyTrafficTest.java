@@ -26,8 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests connections that open while a resize copies the flow table. The first copy misses them, so the new programs do
- * not know them until the second copy.
+ * Tests traffic during a resize of the flow table. A resize copies the flows, switches to new BPF programs, and then
+ * copies the flows that began in the meantime. The new programs do not know those flows until that second pass.
  */
 @LabTest
 class TableCopyTrafficTest extends TakeoverFixture {
@@ -47,7 +47,7 @@ class TableCopyTrafficTest extends TakeoverFixture {
         "true, false, NATIVE, client",
         "false, true, NATIVE, lb"
     })
-    void connections_survive_although_the_first_copy_has_missed_them(
+    void connections_that_open_during_a_flow_table_resize_survive(
             boolean isFullNat, boolean hasVip, XdpMode mode, String role) throws Exception {
         clientRole = role;
         detach();
@@ -64,8 +64,9 @@ class TableCopyTrafficTest extends TakeoverFixture {
         }
     }
 
+    /** The client connects to a local server on port 80 before Weir starts to listen on that port. */
     @Test
-    void an_older_connection_to_a_local_server_on_the_listener_port_works_during_the_copy() throws Exception {
+    void a_flow_table_resize_does_not_disturb_connections_to_a_server_on_the_same_host() throws Exception {
         clientRole = "client";
         detach();
         try (ServerSocket localServer = lab.inNamespace("lb", () -> new ServerSocket(80))) {
@@ -83,8 +84,9 @@ class TableCopyTrafficTest extends TakeoverFixture {
                 .close();
     }
 
+    /** While expiry is paused, the BPF programs also drop TCP packets whose flow may not have been copied yet. */
     @Test
-    void the_old_programs_stop_dropping_unknown_packets_if_the_copy_fails() throws Exception {
+    void a_failed_flow_table_resize_does_not_leave_flow_expiry_paused() throws Exception {
         start(XdpMode.TC);
         List<Step> steps = new ArrayList<>(List.of(Step.MADE));
 
@@ -119,10 +121,10 @@ class TableCopyTrafficTest extends TakeoverFixture {
             if (step == Step.COPIED) {
                 upload = connect();
                 download = connect();
-            } else if (step == Step.EXPIRY) { // the new programs run, but the second copy has not begun
+            } else if (step == Step.EXPIRY) { // the new BPF programs run, but do not know these two flows yet
                 upload.sendToServer(DATA);
                 download.sendToClient(DATA);
-                connect(); // in full NAT, this connection must not get the source port of one of the others
+                connect(); // in full NAT, a new connection must not get a source port that is already in use
             }
         } catch (Exception e) {
             throw new AssertionError("the traffic has failed after the step " + step, e);

@@ -112,8 +112,8 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * The case {@code Change.ABI} must run first, because its migration discards the flow events left by the previous
-     * test. Those events would otherwise be counted here.
+     * This test counts flow events, so it needs an empty event buffer. {@code Change.ABI} must therefore run first: an
+     * ABI change creates a new buffer, which discards the events of the previous test.
      */
     @ParameterizedTest(name = "another {0}")
     @EnumSource(Change.class)
@@ -153,7 +153,10 @@ class TakeoverTest extends TakeoverFixture {
         }
     }
 
-    /** At the steps COPIED and EXPIRY, closes two connections and waits for their flows to time out. */
+    /**
+     * Closes two connections during a migration, and waits for their flows to time out. Does so twice: before the new
+     * BPF programs replace the old ones (step COPIED), and afterwards (step EXPIRY).
+     */
     private void closeFlowsAfter(Step step, Path oldMaps) {
         if (step != Step.COPIED && step != Step.EXPIRY) {
             return;

@@ -35,8 +35,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * A client, a load balancer and a target in their own namespaces. The load balancer's interfaces are {@code front} and {@code
- * back}.
+ * A test network with three namespaces: a client, a load balancer and a target. The load balancer has the interfaces
+ * "front" and "back".
  */
 final class TrafficLab {
 
@@ -154,7 +154,7 @@ final class TrafficLab {
             this(listener, vip, Optional.empty());
         }
 
-        /** @param source the address that the server must see; by default, the client's */
+        /** @param source the source address that the server must see, or empty to expect the client's address */
         Connection(ServerSocket listener, String vip, Optional<String> source) throws Exception {
             this("client", listener, vip, source);
         }

@@ -37,8 +37,8 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Connection connection = lab.new Connection(server, TrafficLab.VIP)) {
             try (first) {
-                // Weir rebuilds its Bloom filter of VIPs at startup only if the filter matches every address. Put the
-                // filter in that state by briefly adding a wildcard listener.
+                // Force the restart to rebuild the Bloom filter of VIPs. Weir rebuilds the filter only if it matches
+                // every address, so briefly add a wildcard listener.
                 first.apply(new Write.PutService(wildcardKey, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(wildcardKey));
                 first.apply(new Write.RemoveService(

@@ -216,7 +216,8 @@ class TrafficTest {
         try (ServerSocket server = lab.listen("10.0.2.2");
                 TrafficLab.Connection connection = lab.new Connection(server, "10.0.1.1")) {
             AtomicBoolean stop = new AtomicBoolean();
-            // Keep sending during the changes. If no program were attached for a moment, the host would send an RST.
+            // Keep sending while the XDP mode changes. This detects any moment without an attached BPF program, because
+            // the host's TCP stack would then receive a packet and reset the connection.
             CompletableFuture<Integer> traffic = CompletableFuture.supplyAsync(() -> exchangeUntil(stop, connection));
             TrafficLab.await(() -> dataplane.counters().target(1).packetsToTarget() > 10);
             int frontIfindex =

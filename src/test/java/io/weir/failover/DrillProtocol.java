@@ -13,7 +13,7 @@ final class DrillProtocol {
     /** How often a busy client sends a request, and how often the server pushes an unsolicited message. */
     static final int INTERVAL_MILLIS = 200;
 
-    /** The server name in the first message of a connection. */
+    /** The server name (SNI) that the test client sends in its TLS ClientHello. */
     static final String SERVER_NAME = "drill.test";
 
     /** The length of the TLS ClientHello that starts each connection. */

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Runs keepalived on one host, with one of Weir's example configurations. A third host reuses the example for the VRRP
- * backup with a much lower priority, so that the two backups do not take over at the same time.
+ * Runs keepalived on one host, with one of Weir's example configurations. With three hosts, both VRRP backups use the
+ * same example. The third host gets a much lower priority, so that the two do not take over at the same time.
  */
 public final class Keepalived implements AutoCloseable {
 

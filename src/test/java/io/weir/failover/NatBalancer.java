@@ -119,8 +119,8 @@ public final class NatBalancer implements Balancer {
     }
 
     /**
-     * Waits until the backup knows nearly as many connections as the master. The counts are compared because conntrackd
-     * does not report when it is in sync.
+     * Waits until the backup is in sync. conntrackd does not report that state, so this method waits until the backup
+     * has nearly as many connections as the master.
      */
     @Override
     public void awaitPeers(int alive) {

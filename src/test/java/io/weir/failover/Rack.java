@@ -271,7 +271,7 @@ public final class Rack implements AutoCloseable {
         return namespaces.path(role);
     }
 
-    /** Returns a client for the admin API and the metrics of a host's node. */
+    /** Returns an HTTP client for Weir's admin API and metrics on the given host. */
     public LocalHttp http(Place place) {
         return new LocalHttp(path(place.role()));
     }

@@ -84,7 +84,7 @@ public final class WeirBalancer implements Balancer {
         return targets.replaceFirst("$3$2$1");
     }
 
-    /** Reloads a running balancer with the configuration of {@link #withSniRoutes}: full NAT with SNI routes. */
+    /** Switches the running load balancer to full NAT with SNI routes, by reloading its configuration. */
     public void reloadWithSniRoutes() {
         try {
             Files.writeString(configFile, sniRoutes(Files.readString(configFile)));

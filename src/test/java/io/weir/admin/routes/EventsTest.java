@@ -132,10 +132,7 @@ class EventsTest {
         assertThat(fixture.get("/api/v1/events").statusCode()).isEqualTo(401);
     }
 
-    /**
-     * The test changes a target's health twice. It reads the two resulting "weights" events only to wait until the
-     * changes have taken effect.
-     */
+    /** The test reads the event stream only to wait until both health changes have taken effect. */
     @Test
     void the_list_of_recent_events_starts_with_the_newest_event() throws IOException {
         try (EventReader reader = new EventReader("?kinds=weights")) {

@@ -37,7 +37,7 @@ class RouteBacklogTest {
     }
 
     @Test
-    void the_backlog_accepts_a_single_oversized_batch() {
+    void a_single_batch_of_route_changes_may_exceed_the_backlog_limit() {
         publishBatch(RouteBacklog.MAX_BACKLOG + 1, "a");
         backlog.collect();
         assertThat(backlog.hasLostEvents()).isFalse();

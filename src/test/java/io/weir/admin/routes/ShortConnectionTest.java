@@ -25,7 +25,7 @@ import org.junit.platform.commons.support.ReflectionSupport;
 
 class ShortConnectionTest {
 
-    /** The compact format omits this many fields, such as the VIP, when they repeat an earlier row. */
+    /** The number of fields, such as the VIP, that a row of the compact format can share with an earlier row. */
     private static final int SHARED_FIELD_COUNT = 8;
 
     private static <T> Optional<T> ifSet(int bits, int bit, T value) {
@@ -49,8 +49,8 @@ class ShortConnectionTest {
 
     @Test
     void the_compact_connection_list_survives_a_round_trip_for_every_combination_of_fields() throws IOException {
-        // Each number is a bit mask of the fields that a connection has. Count down, so that each connection lacks a
-        // field of the previous one. That catches a decoder that carries fields over.
+        // Each number is a bit mask that selects the fields of one connection. The decoder must not fill a missing
+        // field from the previous row. To test that, count down: each row then omits a field that the previous row has.
         List<Integer> combinations =
                 IntStream.range(0, 8 << SHARED_FIELD_COUNT).boxed().toList().reversed();
         Page page = Page.of(

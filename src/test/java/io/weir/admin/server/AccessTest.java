@@ -215,8 +215,8 @@ class AccessTest {
     }
 
     /**
-     * Binding to 127.0.0.1 is not enough, because with route_localnet set, other hosts can reach that address. So the
-     * server must also check the client's address.
+     * The server must check the client's address even if it listens on 127.0.0.1. Other hosts can reach 127.0.0.1 when
+     * the route_localnet sysctl is on.
      */
     @Test
     void without_an_api_key_all_requests_from_other_hosts_are_refused() {

@@ -55,7 +55,7 @@ class KeyGuessesTest {
     }
 
     @Test
-    void api_key_attempts_from_local_clients_are_delayed_instead_of_locked_out() {
+    void local_clients_are_throttled_instead_of_locked_out() {
         AtomicInteger delays = new AtomicInteger();
         KeyLockout throttled = new KeyLockout(delays::incrementAndGet);
         assertThat(throttled.checkThrottled("a-guess-more", keys)).isEqualTo(Access.ANYONE);

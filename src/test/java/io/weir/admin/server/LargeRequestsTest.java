@@ -29,7 +29,10 @@ class LargeRequestsTest {
         assertThat(routes.get(1999).path("sni-hostname").asText()).isEqualTo("n1999.example");
     }
 
-    /** Sends the request twice: if the first leaked its memory reservation, the second would block. */
+    /**
+     * The server reserves heap memory for each request body, and must release it after an error. The test sends two
+     * requests, because a leak would block the second request.
+     */
     @Test
     void a_body_with_too_many_json_values_is_refused_with_413() {
         for (int i = 0; i < 2; i++) {

@@ -158,7 +158,7 @@ class NodeClientTest {
     }
 
     @Test
-    void the_client_keeps_waiting_for_a_slow_response_as_long_as_the_node_answers_liveness_probes() throws IOException {
+    void a_slow_request_is_not_aborted_while_the_node_answers_liveness_probes() throws IOException {
         CompletableFuture<Void> probesReceived = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
         NodeAddress address = clientWithServer(exchange -> {
                     if (exchange.getRequestMethod().equals("POST")) {

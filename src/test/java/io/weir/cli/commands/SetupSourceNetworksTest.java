@@ -113,7 +113,7 @@ class SetupSourceNetworksTest extends SetupFixture {
     }
 
     @Test
-    void joining_a_cluster_works_even_if_all_comments_were_removed_from_its_configuration() {
+    void joining_a_cluster_does_not_depend_on_comments_in_the_configuration() {
         assertThat(join(invitingNodeConfig().replaceAll(";;.*", ""), "--source-address 10.9.0.2"))
                 .isZero();
         assertSourceAddress("10.9.0.2");

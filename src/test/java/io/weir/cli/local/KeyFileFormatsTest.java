@@ -153,8 +153,8 @@ class KeyFileFormatsTest {
     }
 
     /**
-     * Returns an error message for each missing or unusable file. The check includes a slow trial load of the BPF
-     * programs, which is cached per configuration object. Interning the configuration lets the tests hit that cache.
+     * Returns an error message for each missing or unusable file. This check also loads the BPF programs, which is
+     * slow. Weir caches that result per configuration object, so equal configurations share one object here.
      */
     private static List<String> missingOnHost(Path config) {
         return SERVICES.missingOnHost(

@@ -30,7 +30,7 @@ class DistributionFilesTest {
     }
 
     @Test
-    void setup_writes_an_address_to_a_networkd_drop_in_only_if_networkd_manages_the_interface() {
+    void setup_creates_drop_in_files_only_for_interfaces_that_networkd_manages() {
         NetworkdDropIns dropIns = new NetworkdDropIns(root.resolve("etc"));
         dropIns.add(List.of("192.0.2.80/32 dev lo", "2001:db8::80/128 dev lo", "192.0.2.81/32 dev absent"));
         assertThat(dropIns.files()).containsOnlyKeys(root.resolve(DROP_IN));

@@ -38,7 +38,7 @@ class FactFrameTest {
     }
 
     @Test
-    void a_truncated_frame_or_one_with_trailing_bytes_is_malformed() {
+    void a_frame_with_missing_or_extra_bytes_is_malformed() {
         Seed.runCases(300, random -> {
             byte[] complete = encode(randomFrame(random)).getFirst();
             byte[] truncated = Arrays.copyOf(complete, random.nextInt(complete.length));

@@ -113,8 +113,8 @@ class KeyExchangeTest {
     }
 
     /**
-     * The replay must fail authentication before the expensive key exchange. The test uses a fresh nonce cache, because
-     * the node would otherwise refuse the replay earlier, for repeating a nonce.
+     * Public key operations are expensive, so a replayed handshake must fail authentication before they run. The test
+     * uses an empty nonce cache, so that the check for repeated nonces does not refuse the replay first.
      */
     @Test
     void a_replayed_session_causes_no_public_key_operation() throws IOException {

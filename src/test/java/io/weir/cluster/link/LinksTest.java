@@ -184,7 +184,7 @@ class LinksTest extends LinksFixture {
     }
 
     @Test
-    void an_exception_in_a_link_callback_ends_only_the_current_connection() throws IOException {
+    void a_link_reconnects_after_its_callback_throws_an_exception() throws IOException {
         AtomicInteger upCount = new AtomicInteger();
         Links receiver = listener(SessionPair.KEYRING_1);
         OutgoingLink link = sender(SessionPair.KEYRING_1)

@@ -68,7 +68,7 @@ class RefusedConnectionsTest extends LinksFixture {
     }
 
     @Test
-    void a_client_that_disconnects_before_the_node_has_started_is_not_counted_as_refused() throws IOException {
+    void connections_that_close_during_startup_are_not_counted_as_refused() throws IOException {
         Identity self = SessionPair.identity("listener");
         Links receiver = new Links(
                 IpAddress.parse("127.0.0.1"),

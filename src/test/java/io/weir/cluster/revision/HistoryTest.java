@@ -50,7 +50,7 @@ class HistoryTest {
     }
 
     @Test
-    void diverging_histories_are_detected_even_if_an_earlier_revision_file_is_damaged() {
+    void a_damaged_revision_does_not_hide_a_later_conflict() {
         List<Header> chain = chain(5);
         Header other = revision(Optional.of(chain.get(2)), 9, "other");
 

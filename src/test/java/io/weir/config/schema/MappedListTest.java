@@ -23,7 +23,7 @@ class MappedListTest {
     }
 
     @Test
-    void list_items_are_compared_by_their_source_values_and_mapping_functions() {
+    void mapped_lists_have_the_same_item_if_they_apply_the_same_function_to_equal_values() {
         List<?> ports = write(PORTS, 80, 443);
 
         assertThat(MappedList.haveSameItem(ports, write(PORTS, 80, 8443), 0)).isTrue();

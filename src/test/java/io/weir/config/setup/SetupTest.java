@@ -151,7 +151,8 @@ class SetupTest extends SetupNetworkFixture {
 
     @Test
     void running_setup_again_keeps_the_vip() {
-        // The host already has the VIP. Weir must add it at boot only if it came from an earlier run of setup.
+        // The host already has the VIP. If an earlier setup added the VIP, Weir's service must keep assigning it at
+        // startup. Otherwise the host gets the VIP in another way, and the service must not assign it.
         Setup setup = Setup.of(
                 singleNodeRequest(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FakeNetwork());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();

@@ -56,7 +56,10 @@ class AbiCheckTest {
         }
     }
 
-    /** Returns the types whose layout differs in a BPF object. The compiler omits unused types, so those may be missing. */
+    /**
+     * Compares the types of a BPF object with the expected ABI, and returns the names of the types that differ. A
+     * missing type is not a difference, because the compiler omits unused types.
+     */
     private static List<String> differences(Btf types) {
         Map<String, String> expected = AbiCheck.describe(Abi.TYPES);
         return AbiCheck.describe(types).entrySet().stream()

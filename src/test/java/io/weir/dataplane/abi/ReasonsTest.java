@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  */
 class ReasonsTest {
 
-    /** Packets with these reason codes are dropped by separate code, so {@code is_drop()} does not list the codes. */
+    /** Reasons for drops outside Weir's usual drop path, such as in a NIC. {@code is_drop()} is false for them. */
     private static final Set<Reason> DROPPED_ELSEWHERE =
             Set.of(Reason.REDIRECT_LOST, Reason.REJECTED, Reason.HELLO_REJECTED);
 

@@ -46,8 +46,8 @@ class HostLinksTest {
 
     @Test
     void a_nic_is_marked_as_stripping_vlan_tags_only_if_it_has_a_vlan_device() {
-        // Of the two test interfaces, NIC (eth0) has a VLAN device and PORT (eth3) does not. host(_ -> true) simulates
-        // hardware that strips VLAN tags.
+        // host(_ -> true) simulates hardware that strips VLAN tags. NIC (eth0) has a VLAN device on top of it, and PORT
+        // (eth3) has none.
         assertThat(host(_ -> true).flags(NIC) & LINK_UNTAGS).isEqualTo(LINK_UNTAGS);
         assertThat(host(_ -> true).flags(PORT) & LINK_UNTAGS).isZero();
         assertThat(host(_ -> false).flags(NIC) & LINK_UNTAGS).isZero();

@@ -19,7 +19,7 @@ class SysctlsTest {
     private Path hostMount;
 
     @Test
-    void in_a_container_the_sysctl_directory_of_the_host_is_used_if_it_is_mounted() {
+    void a_container_prefers_a_sysctl_directory_that_is_mounted_from_the_host() {
         assertThat(Sysctls.root(hostMount)).isEqualTo(hostMount);
         assertThat(Sysctls.root(hostMount.resolve("absent"))).isEqualTo(DEFAULT_ROOT);
     }

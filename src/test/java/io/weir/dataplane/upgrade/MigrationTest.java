@@ -132,7 +132,7 @@ class MigrationTest {
     }
 
     @Test
-    void a_flow_taken_over_from_a_peer_during_an_upgrade_is_not_lost() {
+    void a_flow_survives_a_failover_during_an_upgrade() {
         try (BpfObjects old = LoadedObjects.load(StubPrograms.files(), new Sizes(1), Map.of());
                 BpfObjects objects = LoadedObjects.load(StubPrograms.files(), new Sizes(1), Map.of());
                 FlowCommands oldCommands = new FlowCommands(old);

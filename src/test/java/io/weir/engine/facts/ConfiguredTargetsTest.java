@@ -65,8 +65,8 @@ class ConfiguredTargetsTest {
     }
 
     /**
-     * Parses a configuration. Like a real API call, it reuses the instances in {@code before} for unchanged proxies and
-     * routes.
+     * Parses a configuration. Unchanged proxies and routes keep their Java objects from {@code before}, as they do
+     * after a real API call.
      */
     private static Desired desired(String text, Desired before) {
         return new Desired(

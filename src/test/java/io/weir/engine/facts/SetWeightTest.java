@@ -27,7 +27,7 @@ class SetWeightTest {
                 "test");
     }
 
-    /** "Optional" refers to {@code :optional true}, which allows a target whose host name does not resolve. */
+    /** A target is optional ({@code :optional true}) if its host name is allowed to be unresolvable. */
     @ParameterizedTest
     @CsvSource({", , 7, 5, 5", "10.7.0.0/16, , 5, 7, 5", ", api.test, 5, 5, 7"})
     void an_optional_target_stays_optional_when_another_target_gets_a_new_weight(

@@ -95,7 +95,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void if_no_target_is_healthy_traffic_goes_to_the_targets_that_are_not_checked_yet() {
+    void unchecked_targets_get_traffic_if_no_target_is_healthy() {
         fixture.apply(WITH_CHECKS, "web: eth0 80" + THREE_TARGETS);
         assertThat(weights()).containsExactly(40, 40, 20);
 
@@ -104,9 +104,7 @@ class CheckResultsTest {
         assertThat(weights()).containsExactly(0, 67, 33);
     }
 
-    /**
-     * This test needs the "reject" option. By default, a proxy with no healthy targets falls back to unchecked ones.
-     */
+    /** By default, a proxy uses unchecked targets if no target is healthy. The "reject" option turns that off. */
     @Test
     void an_unchecked_target_gets_no_traffic_even_if_a_peer_reports_it_as_healthy() {
         fixture.apply(WITH_CHECKS, "web: eth0 80 reject" + TWO_TARGETS);
@@ -241,7 +239,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_breaker_opened_by_health_checks_is_not_replicated() {
+    void peers_are_not_notified_when_failed_health_checks_open_a_circuit_breaker() {
         applyWithBreaker();
 
         fixture.report(new Event.ChecksFailed(Map.of(target(1), 5L)));
@@ -254,7 +252,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void peers_keep_a_health_override_when_this_node_removes_the_target() {
+    void removing_a_target_does_not_clear_its_health_override_on_other_nodes() {
         applyHealthy("web: eth0 80" + TWO_TARGETS);
 
         fixture.submit(new Event.ForceHealth("web", target(1).endpoint(), Optional.of(false)));

@@ -182,10 +182,7 @@ class ClusterUpdateTest {
         assertThat(fixture.engine.snapshot().conditions().isDrained(TARGET)).isTrue();
     }
 
-    /**
-     * {@code ClusterUpdate.without} discards the drains that peers have reported so far. The test also checks that the
-     * engine still accepts a drain that is reported afterwards.
-     */
+    /** Also checks that only earlier drains are discarded: the engine accepts a drain that a peer reports later. */
     @Test
     void drains_received_from_peers_are_discarded_when_drain_sharing_is_turned_off() {
         fixture.engine.report(drain(timestamp(1, PEER), Optional.empty()));

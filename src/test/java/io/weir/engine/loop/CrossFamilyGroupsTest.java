@@ -95,7 +95,7 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void weir_attaches_to_loopback_for_nat64_to_a_local_target() {
+    void weir_attaches_to_the_loopback_interface_if_a_local_target_needs_nat64() {
         fixture.setLinks("lo=1 eth0=2");
         fixture.report(new Event.PathsChanged(Map.of()));
         String web = "web: eth0 80 tcp -> 127.0.0.1:8080";

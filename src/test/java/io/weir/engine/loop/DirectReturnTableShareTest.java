@@ -18,7 +18,7 @@ class DirectReturnTableShareTest {
     private final EngineFixture fixture = new EngineFixture();
 
     @Test
-    void direct_server_return_may_use_the_whole_flow_table_only_if_all_proxies_use_that_mode() {
+    void dsr_flows_may_fill_the_flow_table_only_if_every_proxy_uses_dsr() {
         fixture.setLinks("eth0=2");
         Proxy dsrProxy = ProxyText.proxy("web: eth0 10.9.0.1 80 -> 10.0.0.1:80").with(ProxyOption.MODE, Mode.DSR);
         Proxy natProxy = ProxyText.proxy("mail: eth0 10.9.0.1 25 -> 10.0.0.2:25");

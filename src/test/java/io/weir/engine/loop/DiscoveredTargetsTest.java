@@ -176,7 +176,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void a_drained_target_stays_drained_if_it_is_only_briefly_missing_from_the_srv_records() {
+    void a_target_stays_drained_if_its_srv_record_disappears_briefly() {
         apply(":default-target {:srv \"a\"}", member(1, 100, 0), member(2, 100, 0));
         fixture.submit(new Event.StartDrain(Optional.empty(), endpoint(2), Optional.empty()))
                 .join();
@@ -201,8 +201,8 @@ class DiscoveredTargetsTest {
     }
 
     /**
-     * When an unhealthy target is removed, a peer withdraws its "unhealthy" report by sending a "healthy" one. This is
-     * not a real recovery, so subscribers must get no event.
+     * Removing an unhealthy target must not look like a recovery. A peer reports the removed target as healthy, but
+     * only to withdraw its earlier failure report.
      */
     @Test
     void no_health_event_is_published_for_a_target_that_was_removed_from_the_srv_records() throws InterruptedException {

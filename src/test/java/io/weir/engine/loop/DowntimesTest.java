@@ -73,7 +73,7 @@ class DowntimesTest {
     }
 
     @Test
-    void a_target_keeps_its_recorded_downtime_unless_a_reload_removes_the_target() {
+    void a_reload_resets_only_the_downtime_of_removed_targets() {
         reportHealth(Status.UNHEALTHY, 3_000);
         reload(TWO_TARGETS + " \"10.0.0.3:80\"");
         fixture.advance(500);

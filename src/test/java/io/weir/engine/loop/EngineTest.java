@@ -120,7 +120,7 @@ class EngineTest {
     }
 
     @Test
-    void a_reload_that_was_refused_for_lack_of_table_space_succeeds_after_the_retry_delay() {
+    void a_reload_can_be_retried_later_if_table_space_runs_out() {
         fixture.setLinks("eth0=2");
         for (int weight = 11; weight <= 13; weight++) {
             assertThat(fixture.apply(manyProxies(weight))).isCompleted();
@@ -247,7 +247,7 @@ class EngineTest {
     }
 
     @Test
-    void the_engine_applies_every_queued_dns_result_and_uses_the_latest_interface_state() {
+    void queued_dns_results_and_interface_changes_are_applied_in_one_iteration() {
         fixture.apply("web: eth0 80 tcp -> 10.0.0.1:80; a.example -> 10.0.0.2:80; b.example -> 10.0.0.2:80");
         fixture.engine.report(dnsResult("a.example", "192.0.2.1"));
         fixture.engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));

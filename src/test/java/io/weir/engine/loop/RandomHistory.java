@@ -311,10 +311,10 @@ final class RandomHistory {
         }
     }
 
-    /** Normalizes the protocol to TCP, so that a listener keeps its identity when it switches between TCP and UDP. */
+    /** Returns the same key for a TCP listener and a UDP listener on the same address and port. */
     private static ServiceKey ignoringProtocol(ServiceKey key) {
-        // Ignore the protocol, because during a change from TCP to UDP the old listener may briefly use the new one's
-        // routes. The test must not report this harmless overlap.
+        // When a proxy changes from TCP to UDP, its TCP listener may briefly use the routes of the new UDP listener.
+        // This is harmless, so the test treats the two listeners as one.
         return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), 0, Protocol.TCP);
     }
 
