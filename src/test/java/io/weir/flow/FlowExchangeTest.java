@@ -108,7 +108,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_node_resends_only_the_flows_of_the_bucket_whose_checksum_differs() {
+    void a_checksum_mismatch_is_repaired_without_resending_all_flows() {
         nodes.openAndReplicate(node1, 5_000);
         long before = nodes.status(node1).peers().get(node2.id).sentBytes();
 
@@ -170,7 +170,7 @@ class FlowExchangeTest {
             assertThat(node2.exchange.isInSync()).isTrue();
             node1.close(1);
         }
-        // Only the first of the two bad frames counts as malformed. The simulated network dropped the second.
+        // The loop delivered only one malformed frame. The empty array simulated a lost frame.
         assertThat(nodes.status(node2).malformed()).isEqualTo(1);
     }
 
@@ -187,7 +187,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_node_requests_the_flows_of_a_peer_again_if_the_kernel_failed_to_store_them() {
+    void replication_recovers_after_a_failed_write_to_the_flow_table() {
         nodes.run(Duration.ofSeconds(1));
         node2.tables.failOnPut = true;
         node1.open(1);
@@ -320,7 +320,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_new_node_syncs_equally_fast_whether_its_peer_has_run_for_a_second_or_an_hour() {
+    void the_initial_sync_time_does_not_depend_on_the_uptime_of_the_peer() {
         assertThat(stepsToJoinAfter(Duration.ofHours(1))).isEqualTo(stepsToJoinAfter(Duration.ofSeconds(1)));
     }
 

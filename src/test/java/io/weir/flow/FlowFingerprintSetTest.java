@@ -66,7 +66,7 @@ class FlowFingerprintSetTest {
     }
 
     @Test
-    void the_set_keeps_the_flag_bit_of_a_flow_until_the_flow_is_replaced_or_removed() {
+    void a_flow_stays_flagged_until_it_is_replaced_or_removed() {
         Seed.runCases(20, random -> {
             FlowFingerprintSet flows = new FlowFingerprintSet(SECRET);
             Set<Long> flagged = new HashSet<>();
@@ -230,8 +230,8 @@ class FlowFingerprintSetTest {
         long[] sums = new long[Long.SIZE];
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
-            // Use Gaussian elimination to find flows whose fingerprints XOR to zero. "| 1" guarantees an even number of
-            // flows, because an odd number of 1 bits cannot XOR to zero.
+            // Use Gaussian elimination to find a subset of flows whose fingerprints XOR to zero. The subset needs an
+            // even size, so that it can be split in half. Setting bit 0 in every fingerprint guarantees that.
             long sum = FlowFingerprint.of(bucket.get(i), SECRET) | 1;
             BitSet subset = new BitSet();
             subset.set(i);

@@ -56,7 +56,7 @@ class FlowOwnersTest {
 
     @Test
     void a_node_gets_back_in_sync_after_a_malformed_frame() {
-        // Node one restarts with replication disabled. Node two then receives a malformed frame from node one.
+        // Restart node1 with replication disabled. Then send a malformed frame from node1 to node2.
         nodes.leave(node1);
         nodes.startWithoutReplication(node1);
         nodes.run(Duration.ofSeconds(1));
@@ -96,7 +96,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_node_takes_over_a_flow_when_the_traffic_shifts_entirely_to_that_node() {
+    void a_flow_changes_owner_when_all_its_traffic_moves_to_another_node() {
         LockstepCluster.Node node3 = nodes.add("lb-3");
         node1.open(1);
         nodes.run(Duration.ofSeconds(1));
@@ -130,13 +130,13 @@ class FlowOwnersTest {
 
     @Test
     void a_flow_stays_replicated_after_it_moves_to_another_node() {
-        // The flow times out on node one, while node two is still forwarding its packets.
+        // The flow times out on node1 while node2 is still forwarding its packets.
         node1.open(1);
         nodes.run(Duration.ofSeconds(1));
         node2.receivePacket(1);
         nodes.run(Duration.ofMillis(10));
 
-        node1.close(1); // simulates an idle timeout on node one
+        node1.close(1); // simulates an idle timeout on node1
         nodes.run(Duration.ofMillis(10));
         assertThat(owner(node1, 1)).contains(node2.id);
     }
@@ -173,8 +173,8 @@ class FlowOwnersTest {
     @Test
     void a_surviving_node_eventually_takes_over_the_unclaimed_flows_of_a_dead_node() {
         nodes.openAndReplicate(node1, 100);
-        // node2 believes that lb-3 is alive, and leaves half of node1's flows to it. But lb-3 does not exist, so node2
-        // eventually takes those too.
+        // Survivors divide the flows of a dead node among themselves. Tell node2 about a second survivor, lb-3, which
+        // does not exist. Nobody claims lb-3's half of the flows, so node2 must eventually take that half too.
         nodes.kill(node1, Set.of(node2.id, new NodeId("lb-3")));
         nodes.run(Duration.ofSeconds(1));
         assertThat(node2.tables.own).hasSizeBetween(20, 80);
@@ -220,7 +220,7 @@ class FlowOwnersTest {
         nodes.openAndReplicate(node1, 100);
         nodes.leave(node1);
         nodes.run(Duration.ofSeconds(20));
-        node2.receivePacket(7); // a packet of flow 7 arrives at node two, which therefore takes the flow over
+        node2.receivePacket(7); // makes node2 take over flow 7
         nodes.start(node1, true);
         nodes.run(Duration.ofSeconds(60));
 
@@ -246,8 +246,8 @@ class FlowOwnersTest {
 
     @Test
     void a_restarted_node_takes_over_the_flows_of_a_peer_that_rebooted_meanwhile() {
-        // Node one reboots, which empties its tables. Node two only restarts its process, so it keeps its replicas and
-        // takes the flows over.
+        // node1 reboots and loses its flow table. node2 restarts only its process, so it still has replicas of node1's
+        // flows.
         nodes.openAndReplicate(node1, 100);
         nodes.kill(node2);
         nodes.kill(node1);

@@ -83,8 +83,8 @@ class IncomingStreamTest {
         stream.compareNow();
         assertThat(stream.isInSync()).isTrue();
         assertThat(replies).isEmpty();
-        // The peer enables replication, but we miss the start of its stream, so we must ask it to start over. That
-        // request must not change the peer's sync status.
+        // Simulate a peer that has enabled replication, but whose first frames were lost. This node must request a
+        // restart of the stream, and must still count the peer as in sync.
         receive(new FlowFrame.Changes(nextHeader(), List.of()));
         assertThat(stream.isInSync()).isTrue();
         assertThat(replies).singleElement().isInstanceOf(FlowFrame.RestartRequest.class);

@@ -54,7 +54,7 @@ final class Site {
         final Key key;
         final FlowRoute route;
         final long openedAt;
-        /** The hosts that got a replica of this connection within {@code lagMs}. */
+        /** The hosts that received this connection's flow within the maximum replication lag. */
         final Set<KernelState> replicas = new HashSet<>();
 
         long lastPacketAt;

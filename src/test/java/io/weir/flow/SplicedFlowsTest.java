@@ -53,7 +53,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void the_sni_flows_of_a_dead_node_are_taken_over_at_once_by_an_sni_capable_peer() {
+    void a_peer_immediately_takes_over_the_sni_flows_of_a_dead_node() {
         IntStream.range(0, 50).forEach(number -> node1.openSpliced(number, number));
         nodes.run(SETTLE_TIME);
         nodes.kill(node1);
@@ -62,7 +62,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void older_peers_stay_in_sync_when_a_client_port_is_reused_with_and_without_sni_routing() {
+    void an_older_peer_stays_in_sync_when_sni_and_plain_flows_reuse_a_client_port() {
         node1.open(1);
         nodes.run(SETTLE_TIME);
         node1.tables.own.clear();
@@ -90,8 +90,8 @@ class SplicedFlowsTest {
         nodes.run(SETTLE_TIME);
         node1.tables.onEvent((_, _) -> {});
         node1.openSpliced(1, 8);
-        // The test suppressed the event for the new sequence offset (8), so node1 must rescan its flow table to notice
-        // the change. Trigger that scan by reconnecting a third node.
+        // Flow events are disabled, so replication has missed that the sequence offset changed from 7 to 8. Make node1
+        // rescan its flow table, by reconnecting it to a peer.
         nodes.relink(node1, olderNode);
         nodes.run(LockstepCluster.DIGEST_INTERVAL.multipliedBy(2));
         assertHasSplicedFlow(node2, 1, 8);

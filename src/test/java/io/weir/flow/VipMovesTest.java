@@ -69,11 +69,11 @@ class VipMovesTest {
         setAddresses(master);
         setAddresses(backup, VIP);
         nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));
-        // "backup" has just taken over both flows, but the cloud still sends packets to "master". Each packet makes
-        // "master" reclaim that packet's flow.
+        // The VIP has moved, but the cloud still delivers packets to the old master. So the old master takes both flows
+        // back: flow 0 at once, and flow 1 after 4 s.
         //
-        // "backup" gives up a reclaimed flow only if its own copy has been idle for 2 s. It therefore keeps flow 0
-        // (reclaimed at once) and gives up flow 1 (reclaimed after 4 s).
+        // The new master (the variable "backup") releases a flow only if the flow has been idle there for 2 s. It
+        // therefore releases flow 1, while flow 0 ends up with two owners.
         master.receivePacket(0);
         nodes.run(Duration.ofSeconds(4));
         master.receivePacket(1);

@@ -130,8 +130,8 @@ abstract class BgpNodeFailureCases extends BgpFixture {
     }
 
     /**
-     * Drains one server, so that the test can detect lost flows. Without the drain, a connection would survive the loss
-     * of its flow, because the node would hash it to the same server again.
+     * Drains one server, so that its connections break if their flow table entries are lost. Otherwise, the hash would
+     * pick the same server again, and the test would not notice the loss.
      */
     private static void drain(RoutedCluster cluster, Place node) {
         Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")

@@ -68,8 +68,8 @@ abstract class CircuitCases {
     }
 
     /**
-     * Two proxies listen on different ports and share a target address. The target has no configured port, so each
-     * proxy forwards to its own port number and reaches a different service.
+     * Both proxies forward to the same target address, and leave the destination port unchanged. The proxy "web"
+     * reaches an open port of the target, and the proxy "closed" reaches a closed port.
      */
     @Test
     void errors_through_one_proxy_do_not_open_the_circuit_of_another_proxy() {

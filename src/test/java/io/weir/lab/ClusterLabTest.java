@@ -289,7 +289,7 @@ class ClusterLabTest {
         try (EchoClient connection = EchoClient.tcp(client, VIP, 80)) {
             assertThat(connection.request()).isEqualTo("web1");
             String explain = "explain?client=192.0.2.10:" + connection.local().getPort() + "&vip=" + VIP + ":80";
-            // The counts alone could refer to a closed connection of an earlier test.
+            // Look up this specific connection. Replica counts can include closed connections from earlier tests.
             Await.until(
                     "lb-2 has the replica of this connection",
                     () -> get(2, explain).path("steps").toString().contains("this node has a replica"));
@@ -323,7 +323,7 @@ class ClusterLabTest {
     @Test
     @Order(6)
     @Tag("slow")
-    void a_restarted_node_takes_over_the_connections_of_a_peer_that_died_during_the_restart() throws Exception {
+    void connections_survive_if_the_master_dies_while_the_backup_is_restarting() throws Exception {
         daemons.getFirst().kill();
         node(1).run("ip link set eth0 up");
         restart(1);

@@ -20,7 +20,7 @@ final class ControlSite implements AutoCloseable {
 
     private static final int TIMEOUT_MS = 300;
 
-    /** The placeholder for the server name of a connection that got no answer. */
+    /** Used instead of a server name if no server answered the connection. */
     static final String NO_RESPONSE = "nobody";
 
     private final Site site;

@@ -160,8 +160,8 @@ abstract class CrossFamilyCases {
                 int clientMtu = office.client.pathMtu(vip);
                 int serverMtu =
                         office.far.pathMtu(OfficeNetwork.BALANCER.swapped().sameFamilyAs(vip));
-                // Both ends should learn the router's MTU of 1400, adjusted by the 20 bytes that translation adds or
-                // removes.
+                // The router's MTU is 1400, and an IPv6 header is 20 bytes longer than an IPv4 header. So the IPv6 end
+                // must learn a path MTU of 1420, and the IPv4 end 1380.
                 assertThat(List.of(clientMtu, serverMtu))
                         .isEqualTo(vip.contains(":") ? List.of(1420, 1380) : List.of(1380, 1420));
                 Measurements.report(
@@ -336,7 +336,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void status_shows_a_100_percent_share_if_one_target_serves_all_ipv4_and_ipv6_clients() {
+    void status_shows_a_100_percent_traffic_share_for_the_only_target() {
         assertThat(office.weir.runInProcess(PinnedNode::status).listeners())
                 .filteredOn(listener -> listener.address().endsWith(":" + TO_FAR))
                 .hasSize(4)

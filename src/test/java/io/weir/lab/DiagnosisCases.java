@@ -187,7 +187,7 @@ abstract class DiagnosisCases extends ExplainCases {
 
     @Test
     @Order(10)
-    void a_closed_connection_is_not_counted_as_open_even_if_it_is_still_in_the_flow_table() throws IOException {
+    void closed_connections_in_the_flow_table_do_not_count_as_open() throws IOException {
         site.lab().autoClose(EchoClient.tcp(site.client(), Site.VIP_V4, 98)).request();
         try (EchoClient shortLived = EchoClient.tcp(site.client(), Site.VIP_V4, 98)) {
             shortLived.request();

@@ -252,7 +252,7 @@ abstract class DirectReturnCases {
                 .toList();
     }
 
-    /** Maps each proxy's name to the health of its first target, formatted as "STATUS JSON". */
+    /** Maps each proxy's name to the health of its first target: the status, a space, and the details as JSON. */
     private Map<String, String> health() {
         Map<String, String> health = new HashMap<>();
         new LabAdminClient(office.balancer)

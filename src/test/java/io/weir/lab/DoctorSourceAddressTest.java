@@ -149,14 +149,14 @@ class DoctorSourceAddressTest {
     }
 
     /**
-     * In a cloud, "weir doctor" can test only the source addresses that are routed to this host. It reads them from a
-     * file that the node writes.
+     * In a cloud, the node writes a file that lists the addresses routed to this host. "weir doctor" reads that file to
+     * decide which source addresses it can test.
      */
     @Test
     void doctor_ignores_a_missing_or_corrupt_file_of_routed_source_addresses() throws IOException {
         reject("ip saddr " + SOURCE);
-        // Only the configuration that "weir doctor" reads has an :address-hook. If the running node had one, it would
-        // overwrite the address file that this test writes.
+        // Set :address-hook for "weir doctor", but not for the running node. With that setting, the node would
+        // overwrite this test's file of routed addresses.
         String proxy = proxy("web", ":port 80", SOURCE);
         configure(proxy, "");
         desired = ConfigFile.parse(

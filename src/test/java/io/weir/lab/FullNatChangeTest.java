@@ -168,10 +168,7 @@ class FullNatChangeTest {
             }
         }
 
-        /**
-         * This test expects the client host's count of TCP timeouts to be zero, so it uses a host that no other test
-         * uses.
-         */
+        /** Uses a dedicated client host, because the test asserts that this host has had no TCP timeouts. */
         @Test
         @Order(3)
         void a_connection_is_reset_immediately_if_the_data_path_has_lost_its_flow() throws IOException {
@@ -237,7 +234,7 @@ class FullNatChangeTest {
 
     @Test
     @Tag("slow")
-    void a_shortage_of_source_ports_is_logged_and_adding_an_address_fixes_it() throws IOException {
+    void adding_a_source_address_ends_a_shortage_of_nat_ports() throws IOException {
         try (OfficeNetwork office = new OfficeNetwork(XdpMode.TC)) {
             Backend.start(office.near, "near", Site.SERVER_PORT);
             office.balancer.run("sysctl -qw net.ipv4.ip_local_port_range='1024 49151'");

@@ -43,7 +43,7 @@ record ListenerProbe(
     static final String MARKER = "who-serves";
 
     static final String NO_REPLY = "none";
-    /** The answer that is recorded if the load balancer generated the HTTP response itself. */
+    /** Recorded instead of a server name if the load balancer itself generated the HTTP response. */
     static final String BALANCER_REPLY = "itself";
 
     static final String SAW_CLIENT_SUFFIX = "@client";

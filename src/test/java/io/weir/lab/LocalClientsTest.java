@@ -179,8 +179,8 @@ class LocalClientsTest {
     }
 
     /**
-     * While the daemon is down, the test adds two host addresses and starts connecting to them. The data path therefore
-     * sees the first SYNs while these addresses are still missing from the BPF maps.
+     * The clients start connecting while the daemon is down. Their first SYNs therefore arrive before Weir has added
+     * the new host addresses to its BPF maps.
      */
     @Test
     @Order(9)

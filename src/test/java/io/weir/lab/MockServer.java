@@ -215,8 +215,8 @@ final class MockServer implements AutoCloseable {
     }
 
     /**
-     * Builds one reply for each "expect" step of a health check. Send-only steps are skipped: TCP may merge two
-     * requests, so a server that called read() once per step could hang.
+     * Builds one reply for each "expect" step of a health check, and skips the steps that only send. Waiting for the
+     * data of such a step could hang the server, because one read() may return the data of two steps.
      */
     private static Stream<Reply> stepReplies(HealthCheck check) {
         return check.options().steps().stream()

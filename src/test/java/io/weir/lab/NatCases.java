@@ -52,8 +52,8 @@ abstract class NatCases {
     private static final int BYTES = 16 << 20;
 
     /**
-     * The significance level of the statistical test of weighted balancing. The test runs four times, so dividing by 4
-     * keeps the total chance of a false failure below one in a million.
+     * The chance that one statistical check of the weights fails by bad luck. There are four such checks, so the total
+     * chance stays below one in a million.
      */
     private static final double SIGNIFICANCE = 1e-6 / 4;
 
@@ -178,8 +178,7 @@ abstract class NatCases {
         Site.CLIENT_V6 + ", 2001:db8::1, web1",
         "2001:db8:9::1, 2001:db8::1, web2"
     })
-    void a_client_that_matches_several_routes_uses_the_one_with_the_longest_prefix(
-            String client, String address, String server) {
+    void the_source_route_with_the_longest_matching_prefix_wins(String client, String address, String server) {
         InetAddress local = InetAddress.ofLiteral(client);
         assertThat(ParallelClients.countByServer(
                         10, () -> EchoClient.tcp(site.client(), local, address, ROUTED_PORT, 10_000)))

@@ -144,7 +144,7 @@ final class Operator {
         for (ProxyStatus status : balancer.status().proxies()) {
             proxies.put(status.proxy().listen().port() - firstPort, status.proxy());
         }
-        // Pick distinct ports. If a port were changed twice, the reload would apply only the second change.
+        // Pick each port at most once, because one reload cannot apply two successive changes to the same port.
         for (int index : random.ints(1 + random.nextInt(MAX_CHANGED_PER_RELOAD), 0, services.length)
                 .distinct()
                 .toArray()) {

@@ -138,8 +138,8 @@ abstract class OutsiderCases {
     void the_protect_targets_option_stops_a_neighbour_from_reaching_a_target_directly() throws Exception {
         Backend.start(site.serverHost(1), "past", OTHER_PORT);
         String target = site.serverV4(1).address().toString();
-        // Weir warns about directly reachable targets only at startup, so restart the node to see the warning. The
-        // other tests share this node; @Order(1) makes the restart happen before any of them runs.
+        // Restart the node, because Weir warns about directly reachable targets only at startup. This test runs first,
+        // so that the restart does not disturb the other tests.
         node.process().stop();
         node.start(config(weir, node.settings()));
         node.process().awaitLine(line -> line.contains("reach every port of " + target));

@@ -33,9 +33,8 @@ class PairStateTest {
     private static final int MAX_CONNECTIONS = 6;
 
     /**
-     * A target that no test connects to. Its port must differ from the real servers' ports, because the data path
-     * recognizes replies by port. With a shared port, a test could pass even if the real server were missing from the
-     * BPF maps.
+     * A dummy target that no test connects to. It must not share a port with a real server. The data path recognizes
+     * replies by their port, so a shared port could hide a bug that leaves the real server out of the BPF maps.
      */
     private static final String PLACEHOLDER_TARGET = "192.0.2.99:7099";
 
@@ -110,7 +109,7 @@ class PairStateTest {
 
     @Test
     @Order(3)
-    void the_new_master_detects_closed_connections_that_the_old_master_never_reported() throws IOException {
+    void the_new_master_detects_connections_that_closed_during_a_network_partition() throws IOException {
         LimitedService service = LimitedService.start("closing", 32, "192.0.2.82");
         EchoClient kept = service.connect();
         List<EchoClient> unreported = List.of(service.connect(), service.connect());
@@ -196,7 +195,7 @@ class PairStateTest {
     /** The client connects directly to each node's own address, because this test has no VIP. */
     @Test
     @Order(6)
-    void both_nodes_share_session_persistence_and_the_choice_of_a_backup_target() throws IOException {
+    void a_client_keeps_its_sticky_or_backup_server_after_a_node_dies() throws IOException {
         List<Host> servers = List.of(lan.addHost("web1", 21), lan.addHost("web2", 22));
         servers.forEach(server ->
                 List.of(PERSISTENCE_PORT, DATABASE_PORT).forEach(port -> Backend.start(server, server.role(), port)));
@@ -251,11 +250,11 @@ class PairStateTest {
         Program empty = weir.launch("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pinPath()));
         empty.awaitLine(line -> line.contains(" ready: "));
         empty.stop();
-        // Weir rejects a new node for having a duplicate ID only if the existing node started more than 5 s earlier.
+        // Wait until the peer has run for over 5 s. Only then is it certain to win an ID conflict with a new node.
         Await.until(
                 "the peer is more than 5 s old", () -> System.nanoTime() - readyAtNanos > TimeUnit.SECONDS.toNanos(5));
 
-        // Give the new node the same ID as its peer. The new node then cannot get in sync, so it must never be ready.
+        // Keep the new node from ever getting in sync, by giving it the same node ID as its peer.
         weir.launch("""
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
                             :default-target [{:ip "192.0.2.21" :port 80}]}]

@@ -97,7 +97,8 @@ class PairTest {
     @Order(2)
     void killing_and_restarting_the_JVM_loses_no_packet_and_moves_no_VIP() {
         openConnections();
-        // The next test fails over these connections, possibly before the restarted node has rejoined its peer.
+        // Let replication finish before killing the JVM. The next test reuses these connections for a failover, and the
+        // restarted node may not have rejoined the cluster by then.
         WeirBalancer backup = weir(Place.TWO);
         Await.until(
                 "the backup has all connections", () -> backup.replicaCount() >= CONNECTIONS && backup.synchronize());
@@ -224,7 +225,10 @@ class PairTest {
                         .allMatch(role -> drill.rack().in(role, "ss -Htn").isBlank()));
     }
 
-    /** Waits for both VRRP instances, because a node is out of service while either is in the FAULT state. */
+    /**
+     * Waits until both VRRP instances of the node are in the BACKUP state. Checking one is not enough: the other could
+     * still be in the FAULT state, which keeps the node out of service.
+     */
     private static void awaitBackup(Place place) {
         List<String> roles = List.of(
                 "lb_vip_role{instance=\"clients\",role=\"backup\"} 1",

@@ -54,7 +54,7 @@ class PathMtuTest {
     /** The listener port on which IPv4 clients get IPv6 targets, and IPv6 clients get IPv4 targets. */
     private static final int CROSS_FAMILY_PORT = 9001;
 
-    /** The IPv4 and IPv6 prefixes of one link. Host 1 is on the client's side, and host 2 on the server's. */
+    /** The IPv4 and IPv6 prefixes of one link. Its client-side address ends in 1, and its server-side address in 2. */
     private record Subnet(String v4, String v6) {
         String v4(int host) {
             return v4 + host;

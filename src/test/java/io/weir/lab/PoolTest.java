@@ -186,8 +186,8 @@ class PoolTest {
         assertThat(Stream.of(8007, 8020, 8029, 8007).map(PoolTest::respondingServer))
                 .containsOnly("web1");
         assertThat(healthReason("control", 1)).contains("keeps its stored clients");
-        // The persistence entry shows the port of the client's latest connection. The three connections may have equal
-        // timestamps, so any of them can count as the latest.
+        // Accept any of the three ports. The output shows the port of the client's latest connection, but the
+        // connections may have equal timestamps.
         assertThat(command("persistence"))
                 .anyMatch(line -> line.matches("ftp +192.0.2.10/32 +10.80.1.2:80(07|20|29) .*"));
 
@@ -224,10 +224,10 @@ class PoolTest {
         assertThat(respondingServer(8009)).isEqualTo(freedServer);
     }
 
-    /** This test runs early because it ends by shortening the huge deny list, which speeds up the later tests. */
+    /** Runs early to speed up the other tests: its last step replaces the huge deny list with a short one. */
     @Test
     @Order(2)
-    void a_deny_list_of_100000_prefixes_blocks_a_client_and_is_read_again_on_reload() throws IOException {
+    void a_deny_list_of_100000_prefixes_can_be_reloaded() throws IOException {
         startServers(8010, 1);
         InetAddress otherClient = InetAddress.ofLiteral("192.0.2.11");
         assertDenied("192.0.2.11");

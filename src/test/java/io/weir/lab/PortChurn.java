@@ -22,9 +22,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Opens many short connections, to test reusing NAT ports that are still in TIME-WAIT on the server. On such a port,
- * the server may reject a SYN that looks older than the previous connection. To provoke that, the test mixes clients
- * with and without TCP timestamps.
+ * Opens many short connections, so that Weir reuses NAT ports while the server still has them in TIME-WAIT. The server
+ * may reject the new SYN as an old duplicate. To provoke this, some clients use TCP timestamps and others do not.
  */
 final class PortChurn {
 

@@ -61,8 +61,8 @@ abstract class RebalanceCases {
     }
 
     /**
-     * Adds a third server and rebalances. A few clients may reconnect to an old server by chance, so each server may
-     * deviate from its fair share by 5%. The chance of a larger deviation is below 1e-10.
+     * Adds a third server and rebalances. The test allows each server to be 5% off its fair share, because a few
+     * clients may reconnect to an old server by chance. A false failure has a probability below 1e-10.
      */
     @ParameterizedTest
     @CsvSource({

@@ -52,8 +52,8 @@ abstract class RemovedListenerCases {
     }
 
     /**
-     * The interface starts with two listeners. The test moves the first to another interface during a restart, and
-     * removes the second with a reload.
+     * The interface "front" loses its two listeners in two steps. First, a restart moves the proxy "web" to another
+     * interface. Then a reload removes the proxy "other".
      */
     @Test
     void a_connection_survives_when_its_interface_loses_all_listeners() throws Exception {

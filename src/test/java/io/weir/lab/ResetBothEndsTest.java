@@ -75,7 +75,7 @@ class ResetBothEndsTest {
                         .formatted(proxies, weir.pinPath(), xdpMode));
     }
 
-    /** Also checks that a reset connection no longer counts towards its target's connection limit. */
+    /** Also checks that resetting a connection makes room for a new connection under the target's limit. */
     @ParameterizedTest
     @ValueSource(strings = {"generic", "tc"})
     @Order(1)

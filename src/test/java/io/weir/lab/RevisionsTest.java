@@ -122,8 +122,8 @@ class RevisionsTest {
     @Test
     @Order(4)
     void a_host_holds_a_newly_configured_VIP_only_while_it_is_the_VRRP_master() {
-        // Configure the new VIP 192.0.2.81. The script "weir-vips" must then add it to the VRRP master, which is the
-        // host that has 192.0.2.80.
+        // Add the VIP 192.0.2.81 to the configuration. The script "weir-vips" must assign it to the VRRP master. The
+        // script treats a host as the master if the host has the address 192.0.2.80.
         assertThat(apply(
                         PROXIES.replace("21:80", "22:80")
                                 .replace(
@@ -148,7 +148,7 @@ class RevisionsTest {
 
     @Test
     @Order(5)
-    void the_peer_reverts_an_unconfirmed_change_if_the_node_that_made_it_dies() throws IOException {
+    void an_unconfirmed_change_is_rolled_back_even_if_the_originating_node_dies() throws IOException {
         // Apply a change that is rolled back after 6 s unless it is confirmed. That leaves enough time to kill the node
         // and open a connection, even on a slow machine.
         assertThat(apply(PROXIES, ", \"confirm-sec\": 6")).contains("it is rolled back in 6 s");
@@ -224,7 +224,7 @@ class RevisionsTest {
 
     @Test
     @Order(8)
-    void a_rollback_is_cancelled_on_both_nodes_if_it_fails_on_one() throws IOException {
+    void a_rollback_failure_on_one_node_cancels_the_rollback_on_both_nodes() throws IOException {
         for (int node = 1; node <= 2; node++) {
             HOSTS[node].run("ip link add extra0 up type veth peer name extra1");
         }
@@ -238,7 +238,7 @@ class RevisionsTest {
         // Make the rollback fail on node 2, by replacing extra0 with a tun device of the same name. The configuration
         // still passes validation, but the data path cannot attach to the device.
         HOSTS[2].run("ip link delete extra0");
-        // Without this wait, the next wait could end while node 2 still sees the deleted interface.
+        // Wait for node 2 to notice the deletion. Until then, a dry run would succeed with the old extra0.
         awaitRollbackDryRun("there is no interface of this name");
         HOSTS[2].run("ip tuntap add extra0 mode tun");
         awaitRollbackDryRun("2 nodes can run it");

@@ -49,7 +49,7 @@ class ServersOnNodesTest {
     private static final Service CROSS_FAMILY =
             new Service(VIP, 85, 9085, ":mode :full-nat :cross-family true :source-addresses [\"OWN\"]");
 
-    /** A service with a PROXY header. The header shifts TCP sequence numbers, and the shift must survive a failover. */
+    /** A service that inserts a PROXY header. The resulting TCP sequence offset must survive a failover. */
     private static final Service WITH_PROXY_HEADER =
             new Service(VIP, 86, 9086, CROSS_FAMILY.options() + " :proxy-protocol :v1");
 

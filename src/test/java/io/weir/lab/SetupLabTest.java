@@ -56,7 +56,7 @@ class SetupLabTest {
         assertThat(exit.errors()).anyMatch(line -> line.contains("another host already has " + source));
     }
 
-    /** The test simulates Weir on the peer by listening on the cluster port, 7946. */
+    /** Listening on the cluster port, 7946, makes the peer host look like a Weir node. */
     @Test
     void setup_succeeds_with_a_warning_if_a_weir_peer_already_has_the_source_address() throws IOException {
         try (ServerSocket _ = peer.in(() -> new ServerSocket(7946))) {

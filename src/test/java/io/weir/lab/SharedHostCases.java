@@ -104,7 +104,8 @@ abstract class SharedHostCases {
         site.balancer().ip("link set front name away");
         Await.until(
                 "front is released in " + mode, () -> weir.attachMode("front").isEmpty());
-        // attachMode() follows the kernel. The node learns of a rename later, and a reload uses the view of the node.
+        // Wait for the Weir process to notice each rename, because attachMode() shows only the kernel's state. A reload
+        // does not change the attach mode while Weir considers the interface renamed.
         Await.until("the node has seen the rename", this::reportsRenamedInterface);
         site.balancer().ip("link set away name front");
         Await.until("the node has seen the restored name", () -> !reportsRenamedInterface());

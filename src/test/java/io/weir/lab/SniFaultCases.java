@@ -103,8 +103,8 @@ abstract class SniFaultCases {
     }
 
     /**
-     * To make the target decline SACK, this test forces it to use SYN cookies. In that mode, Linux declines SACK if the
-     * SYN has no TCP timestamp, and Weir's SYNs have none.
+     * The test makes the target decline SACK by forcing SYN cookies on. With SYN cookies, Linux supports SACK only if
+     * the SYN has a TCP timestamp. Weir sends its SYNs without timestamps.
      */
     @Test
     @Order(2)
@@ -196,8 +196,8 @@ abstract class SniFaultCases {
     }
 
     /**
-     * Sends the ClientHello without its last 20 bytes, which {@link #sendHelloEnd} sends. Because of Nagle's algorithm, the
-     * second part leaves the client only after the first part is acknowledged.
+     * Sends all but the last 20 bytes of the ClientHello. {@link #sendHelloEnd} sends the rest. Nagle's algorithm
+     * delays those last bytes until the first part is acknowledged.
      */
     private static void sendHelloStart(EchoConnection connection) throws Exception {
         connection.send(Arrays.copyOf(HELLO, HELLO.length - 20));

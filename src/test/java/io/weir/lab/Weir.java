@@ -83,13 +83,13 @@ final class Weir {
     /** Makes Weir flush its cached routes and MTUs, and waits until it has done so. */
     void awaitFreshNextHops() {
         long before = setting("generation");
-        // Weir may have flushed its route cache already, and we would then wait in vain. So force another flush by
-        // adding and deleting a dummy route.
+        // Add and delete a dummy route to trigger a cache flush. Do not rely on the caller's network change, because
+        // Weir may have handled that change already.
         host.ip("route add blackhole 203.0.113.254", "route del blackhole 203.0.113.254");
         Await.until("the cached next hops are discarded", () -> setting("generation") != before);
     }
 
-    /** Returns the number of packets traced in the latest second that had traffic. */
+    /** Returns the packet counter of the trace's rate limiter, for the most recent second with traffic. */
     long packetsTracedInLastSecond() {
         return mapField("budgets", DiagnosisAbi.BUDGET_TRACE, "used");
     }

@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Adding a component to a public record would break the API, so some records hide newer fields in an {@link
- * AnnotatedList}. Tests that copies of such records preserve those fields.
+ * Tests that copying a record keeps its "hidden" fields. These are fields that the record stores in an {@link
+ * AnnotatedList}, because adding a component to a public record would break the API.
  */
 class HiddenFieldsTest {
 
@@ -196,8 +196,8 @@ class HiddenFieldsTest {
     }
 
     /**
-     * Calls a {@code with} method repeatedly, passing it the value of each getter whose type fits. Returns the
-     * resulting copies of the record.
+     * Returns copies of a record, made by calls such as {@code record.withFoo(record.foo())}. Tries every getter that
+     * returns the parameter type of {@code method}.
      */
     private static List<Object> copies(Record record, Method method) throws ReflectiveOperationException {
         List<Object> copies = new ArrayList<>();

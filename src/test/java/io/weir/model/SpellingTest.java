@@ -18,7 +18,7 @@ final class SpellingTest {
         "'', port, 4",
         "kitten, sitting, 3"
     })
-    void the_edit_distance_counts_a_swap_of_adjacent_letters_as_one(String from, String to, int edits) {
+    void swapping_two_adjacent_letters_counts_as_one_edit(String from, String to, int edits) {
         assertThat(Spelling.distance(from, to)).isEqualTo(edits);
         assertThat(Spelling.distance(to, from)).isEqualTo(edits);
     }

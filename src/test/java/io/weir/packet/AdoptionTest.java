@@ -35,8 +35,8 @@ class AdoptionTest extends PacketNamespaceTest {
     @EnumSource(Family.class)
     void a_migrated_udp_flow_can_move_away_from_an_unavailable_target(Family family) {
         run(family, script -> {
-            // A UDP flow records when Weir last checked that its target is available. After the flow is copied to a new
-            // table, that time can appear to be in the future. The target must still be rechecked.
+            // Weir periodically checks that a UDP flow's target is still available, and stores the time of the check in
+            // the flow. After an upgrade, that timestamp can lie in the future. This must not stop the checks.
             long futureTimestamp = script.path().tables().now() + 100L * Setup.HZ;
             assertThat(adopt(
                             script,
@@ -53,8 +53,8 @@ class AdoptionTest extends PacketNamespaceTest {
     }
 
     /**
-     * An upgrade copies flows from the old table to the new one. It must skip a flow that was deleted in the new table,
-     * but still copy a later connection from the same port.
+     * An upgrade copies flows from the old table to the new table. If a flow was already deleted from the new table,
+     * the copy must not bring it back. A later connection from the same client port must still be copied.
      */
     @ParameterizedTest
     @EnumSource(Family.class)

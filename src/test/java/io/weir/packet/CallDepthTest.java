@@ -114,8 +114,8 @@ class CallDepthTest {
     }
 
     private static Chain deepest(BpfElf elf, Function function, Comparator<Chain> order) {
-        // Every reference to a callback counts as a call. This overestimates the depth of timer callbacks, which really
-        // run later, in a call chain of their own.
+        // Treat every callback as if this function called it directly. That overestimates the depth for BPF timers,
+        // because the kernel runs a timer's callback later, in a separate call chain.
         Chain calleeChain = elf.callees(function).stream()
                 .map(callee -> deepest(elf, callee, order))
                 .max(order)

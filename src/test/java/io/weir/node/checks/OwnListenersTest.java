@@ -27,7 +27,7 @@ class OwnListenersTest {
         "192.0.2.80:80, ':health-check {:type :none}', '[:tcp]', false",
         "192.0.2.80:80, '', '[:udp]', false",
     })
-    void a_health_check_that_connects_to_a_listener_of_this_node_causes_a_warning(
+    void weir_warns_if_it_would_send_health_checks_to_its_own_listener(
             String endpoint, String targetOptions, String protocols, boolean expectsWarning) {
         Endpoint target = Endpoint.parse(endpoint);
         Proxy web = proxy("web", "192.0.2.80", protocols, "{:ip \"10.0.0.1\" :port 80}");

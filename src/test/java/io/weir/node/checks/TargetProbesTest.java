@@ -302,7 +302,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void startup_waits_only_for_the_health_checks_of_the_initially_discovered_targets() throws IOException {
+    void startup_does_not_wait_for_the_health_checks_of_targets_discovered_later() throws IOException {
         String hangingCheck = ":health-check {:type :http :interval-ms 300000 :timeout-ms 60000}";
         start(config(true, "{:srv \"a\" :optional true " + hangingCheck + "}"), this::answer);
         try (ServerSocket laterServer = new ServerSocket(0, 50, InetAddress.ofLiteral(LIVE))) {

@@ -24,9 +24,9 @@ class AddressHookTest {
 
     @Test
     @Timeout(120)
-    void a_vip_counts_as_moved_to_this_host_once_the_hook_script_confirms_the_move(@TempDir Path directory)
+    void a_vip_move_is_reported_only_after_the_hook_script_confirms_it(@TempDir Path directory)
             throws IOException, InterruptedException {
-        // The fake hook script logs each command. It exits with an error until it has received the command "take".
+        // The fake hook script logs each command. "status" fails until "take" has moved the VIP to this host.
         Path calls = Files.createFile(directory.resolve("calls"));
         Path script = Files.writeString(directory.resolve("hook"), "echo $1 >>%s; grep -q take %1$s".formatted(calls));
         Desired desired = ConfigFile.parse("""

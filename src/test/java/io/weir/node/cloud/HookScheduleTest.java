@@ -40,8 +40,8 @@ class HookScheduleTest {
     }
 
     /**
-     * "status 3" means that the address hook is called at second 3 to check whether this node has the addresses. A
-     * "take" call moves them to this node.
+     * Each expected string is a hook script command and its time in seconds. "status" checks whether the cloud routes
+     * the addresses to this node. "take" moves the addresses to this node.
      */
     @Test
     void a_new_master_immediately_moves_the_cloud_addresses_to_itself() {
@@ -58,7 +58,7 @@ class HookScheduleTest {
     }
 
     @Test
-    void a_new_master_quickly_takes_its_cloud_addresses_back_if_they_are_routed_elsewhere() {
+    void a_new_master_quickly_reclaims_lost_cloud_addresses() {
         runUntil(1);
         isRoutedHere = false;
         assertThat(runUntil(4)).containsExactly("status 3", "take 3", "status 4");
@@ -74,7 +74,7 @@ class HookScheduleTest {
 
     /** In this test, "take 7" means an attempt at second 7 to move the cloud IP addresses to this node. */
     @Test
-    void a_failed_attempt_to_move_the_cloud_ip_addresses_to_this_node_is_retried_with_backoff() {
+    void a_failed_move_of_cloud_addresses_is_retried_with_backoff() {
         isApiUp = false;
         assertThat(runUntil(35))
                 .filteredOn(call -> call.startsWith("take"))
@@ -98,7 +98,7 @@ class HookScheduleTest {
 
     /** The script exits with 0 but has no effect. The node must retry it with backoff. */
     @Test
-    void a_hook_script_counts_as_failed_if_it_exits_with_0_but_does_not_move_the_addresses() {
+    void a_hook_script_that_has_no_effect_is_reported_as_failed() {
         takeHasEffect = false;
         assertThat(runUntil(25))
                 .filteredOn(call -> call.startsWith("take"))

@@ -60,7 +60,7 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_node_that_is_master_of_only_some_vrrp_instances_claims_only_the_vips_on_its_interfaces() {
+    void a_node_with_mixed_vrrp_roles_claims_only_locally_assigned_vips() {
         isVrrpRunning = true;
         roles = Map.of("one", new Master(1), "other", new Backup(1));
         assertThat(claimedAddresses(FIFO_SETTING)).containsExactly(ASSIGNED_VIP);

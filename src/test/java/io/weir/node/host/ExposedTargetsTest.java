@@ -58,7 +58,7 @@ class ExposedTargetsTest {
     }
 
     @Test
-    void weir_warns_of_direct_access_to_targets_only_if_this_host_routes_clients_to_them() throws IOException {
+    void a_target_counts_as_exposed_only_if_clients_can_reach_it_through_this_host() throws IOException {
         assertThat(warning(EMPTY_RULESET, "eth0", "eth0", "10.0.0.1"))
                 .as("on the clients' own link")
                 .isEmpty();

@@ -125,7 +125,8 @@ class HostWatchTest {
             EngineOperations operations =
                     new EngineOperations(engine, (IdleProbes) _ -> List.of(), () -> {}, watch::awaitInterfaces);
             operations.apply(listeningOn("front"));
-            // Each interface is created during the pause that follows the report of the previous one.
+            // HostWatch pauses after it reports a network change. Create several interfaces in quick succession, so
+            // that a listener is configured before HostWatch has reported its interface.
             for (String name : List.of("new0", "new1", "new2")) {
                 namespaces.run("lb", "ip link add " + name + " type veth");
                 NetworkNamespace.run(namespaces.path("lb"), () -> {

@@ -45,7 +45,7 @@ class NextHopWatchTest {
 
     /** Also checks that the kernel keeps the neighbour entries after the {@link NextHopWatch} is closed. */
     @Test
-    void the_kernel_is_asked_to_resolve_the_mac_addresses_of_next_hops_before_traffic_arrives() throws Exception {
+    void the_mac_addresses_of_next_hops_are_resolved_before_traffic_arrives() throws Exception {
         try (NextHopWatch watch = startWatch()) {
             watch.requestScan(Set.of(TARGET, TARGET_V6, ROUTED_TARGET));
             for (String hop : List.of("10.9.0.2", "fd09::2", "10.9.0.3", "10.9.0.4")) {

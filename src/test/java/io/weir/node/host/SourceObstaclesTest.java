@@ -100,7 +100,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void the_VIP_is_the_default_nat_source_only_for_targets_in_the_subnet_of_the_VIP() {
+    void the_VIP_is_the_default_nat_source_only_for_targets_in_the_same_subnet() {
         assertThat(Node.of(EXPLICIT_SOURCE, "", ON_LINK).uses()).containsExactly(use(SPARE, Origin.LISTED));
         assertThat(Node.of(FULL_NAT, ":source-addresses [\"192.0.2.81\"]", ON_LINK)
                         .uses())
@@ -177,7 +177,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void it_is_an_error_if_replies_arrive_on_an_interface_without_the_data_path() {
+    void a_problem_is_reported_if_weir_is_not_attached_to_the_reply_interface() {
         assertThat(Node.of(FULL_NAT, "", ROUTED).problems(false))
                 .singleElement()
                 .asString()
@@ -185,7 +185,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_nat_source_address_that_does_not_fail_over_with_the_VIP_causes_a_warning() {
+    void weir_warns_if_a_nat_source_address_does_not_fail_over_with_the_VIP() {
         assertThat(Node.of(FULL_NAT, VRRP, ROUTED).risks(VIP))
                 .singleElement()
                 .asString()

@@ -138,8 +138,8 @@ class ConnectionPagesTest {
     }
 
     /**
-     * Returns a random endpoint. Its port and address words are -1, 0 or 1, because these values expose any mix-up of
-     * signed and unsigned comparison.
+     * Returns a random address and port, built from the numbers -1, 0 and 1. These numbers sort differently as signed
+     * and as unsigned values, so they expose a wrong comparison.
      */
     private static Flow.Peer randomPeer(RandomGenerator random, boolean isV6) {
         IpAddress address = isV6

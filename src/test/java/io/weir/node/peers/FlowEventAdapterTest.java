@@ -55,7 +55,10 @@ class FlowEventAdapterTest {
                 Instant.EPOCH, connection, Duration.ofSeconds(3), new Flow.Totals(0, 0, 0, 0), FlowEvent.Ending.FIN);
     }
 
-    /** The flow table stores no zone (%eth0), so events must omit it too, or one flow would look like two. */
+    /**
+     * The flow table stores the target fe80::2%eth0 as fe80::2. Replicated events must use the same form. Otherwise an
+     * event and its table entry would look like two different flows.
+     */
     @Test
     void a_flow_is_replicated_without_the_ipv6_zone_of_its_target() {
         Connection connection = connectionTo(Optional.of(Endpoint.of("fe80::2%eth0", 8080)));

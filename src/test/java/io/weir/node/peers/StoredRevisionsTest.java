@@ -125,8 +125,8 @@ class StoredRevisionsTest {
     }
 
     /**
-     * Empties an access list file, reloads, and rolls back. This must work even if the old revision comes from a Weir
-     * version that did not store the file's entries in revisions.
+     * Older Weir versions did not save the content of access list files in a configuration revision. A rollback to such
+     * a revision must still restore the list.
      */
     @Test
     void a_rollback_restores_the_old_entries_of_an_access_list_file() throws IOException {
@@ -197,7 +197,7 @@ class StoredRevisionsTest {
     @Test
     void startup_fails_if_the_stored_revisions_have_disappeared() throws IOException {
         Revision running = runWithList();
-        // The file "running" tells the node to expect stored revisions, even if that file is empty.
+        // Startup expects stored revisions whenever the marker file "running" exists. Even an empty marker counts.
         Files.writeString(directory.resolve("running"), "");
         assertThat(start(false).revision()).contains(running);
 

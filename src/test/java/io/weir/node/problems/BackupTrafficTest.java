@@ -94,8 +94,8 @@ class BackupTrafficTest {
         reportedVipsAt(10);
         counts.putConnections(0, TARGET_INDEX, 1, 0);
         counts.putConnections(1, TARGET_INDEX, 1, 0);
-        // Only traffic to the on-link VIP is a problem. Routers may send the routed VIP's traffic to this node on
-        // purpose.
+        // Expect a warning only for the VIP in the local subnet. The other VIP is reached through a router, which may
+        // send its traffic to this node on purpose.
         assertThat(reportedVipsAt(11)).containsExactly(VIP);
     }
 }

@@ -49,7 +49,7 @@ class FailingProxiesTest {
         "nat, UNANSWERED, their route to the clients leads through Weir",
         "full-nat, REFUSED, their firewalls allow Weir's source address"
     })
-    void three_failed_connections_raise_an_alert_whose_advice_depends_on_the_nat_mode(
+    void three_failed_connections_raise_an_alert_with_troubleshooting_advice(
             String mode, Failure failure, String advice) {
         this.mode = mode;
         problemsAt(0);
@@ -184,7 +184,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void the_connection_failure_alert_stays_when_the_host_loses_an_address_other_than_the_vip() {
+    void removing_an_unrelated_host_address_does_not_clear_the_connection_failure_alert() {
         host = Hosts.host(Hosts.VIP, "192.0.2.99");
         problemsAt(0);
         recordFailures(3, Failure.REFUSED, 1);

@@ -65,7 +65,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_node_that_never_had_its_VIP_reports_it_as_missing_but_stays_ready() {
+    void a_VIP_that_was_never_assigned_is_reported_without_making_the_node_unready() {
         assertThat(poll(STANDALONE, Map.of(), host())).containsExactly(VIP);
         assertThat(poll(WITH_VRRP, Map.of("clients", MASTER), host())).containsExactly(VIP);
     }
@@ -101,8 +101,8 @@ class MissingVipsTest {
     }
 
     /**
-     * Also tests readiness. Losing the VIP makes the node unready only if its VRRP role is unchanged. After a role
-     * change (here {@code Master(3)}), keepalived may have removed the VIP on purpose.
+     * The node must also become unready, unless its VRRP role changed during the restart. In that case, keepalived may
+     * have removed the VIP on purpose. {@code Master(3)} simulates such a role change.
      */
     @Test
     void a_VIP_that_disappears_while_weir_restarts_is_reported_as_lost() {

@@ -95,7 +95,7 @@ class RebalanceStopTest extends RebalanceFixture {
         "refusal, a new connection to 10.0.0.3:8080 has failed",
         "shutdown, node is stopping"
     })
-    void a_reload_failover_error_or_shutdown_stops_a_rebalance_and_restores_the_weights(String event, String message) {
+    void an_interrupted_rebalance_restores_the_original_lookup_table(String event, String message) {
         int[] before = table();
         RunningRebalance rebalance = startSteering();
         switch (event) {
@@ -125,7 +125,7 @@ class RebalanceStopTest extends RebalanceFixture {
         }
     }
 
-    /** While the first rebalance runs, the target status must show it. It must end when its API client disconnects. */
+    /** Also checks that a rebalance appears in the target status, and stops when its API client disconnects. */
     @Test
     void a_running_rebalance_blocks_a_second_rebalance() throws IOException {
         openConnections(500, 500, 0);

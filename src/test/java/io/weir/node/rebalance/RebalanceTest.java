@@ -86,9 +86,9 @@ class RebalanceTest extends RebalanceFixture {
     }
 
     @Test
-    void a_rebalance_is_rate_limited_and_starts_with_the_connections_that_were_idle_longest() {
-        // At 10 resets per second, 5 connections are reset in the first 500 ms. A long pause then allows only one
-        // second's worth of resets, which brings the total to 15.
+    void a_rebalance_resets_the_idlest_connections_first_at_a_limited_rate() {
+        // The limit is 10 resets per second, so expect 5 resets after 500 ms. Bursts are capped at 10 resets, so the
+        // step at 20 s raises the total only to 15.
         openConnections(90, 0, 0);
         RunningRebalance rebalance = fixture.rebalancer.start("web", 10, 1000);
         assertThat(rebalance.step(0).reset()).isZero();

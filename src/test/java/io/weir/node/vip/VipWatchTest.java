@@ -64,7 +64,7 @@ class VipWatchTest {
     }
 
     @Test
-    void old_vrrp_instances_are_forgotten_when_keepalived_restarts_without_them() throws Exception {
+    void a_removed_vrrp_instance_is_forgotten_when_keepalived_restarts() throws Exception {
         try (VipWatch watch = startWatch();
                 FileChannel keepalived = openFifo()) {
             send(keepalived, "INSTANCE \"VI_1\" MASTER 100", "INSTANCE \"VI_2\" BACKUP 100");
