@@ -71,8 +71,8 @@ record ClientSocket(PacketScript script, Mode mode) {
     }
 
     /**
-     * Checks the number of per-datagram flows. Direct server return keeps no state, so in that mode the number must be
-     * 0, regardless of {@code count}.
+     * Asserts that {@code count} per-datagram flows exist. In direct server return mode, expects none, because that
+     * mode stores no per-datagram flows.
      */
     void assertRecordCount(int count) {
         DataPathTables tables = script.path().tables();

@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ClosedElsewhereTest extends PacketNamespaceTest {
 
     @Test
-    void peers_get_one_report_for_each_change_of_the_fin_and_rst_flags() {
+    void each_fin_or_rst_is_reported_to_peers_only_once() {
         runReplicating(Family.V4, script -> {
             script.handshake();
             script.sendRequest(script.tcp(CLIENT, VIP, RST));
@@ -101,7 +101,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
     }
 
     @Test
-    void an_idle_flow_taken_over_from_a_peer_gets_three_keepalive_probes() {
+    void an_idle_flow_gets_three_keepalive_probes_after_a_takeover() {
         runReplicating(Family.V4, script -> {
             script.handshake(OTHER_CLIENT, VIP, TARGET);
             receivePeerReport(script, peerFlow(script), 0);
@@ -133,7 +133,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
     }
 
     @Test
-    void probing_of_an_idle_flow_stops_when_the_target_answers_or_the_connection_closes() {
+    void keepalive_probes_stop_after_a_reply_or_a_reset() {
         runReplicating(Family.V4, script -> {
             receivePeerReport(script, peerFlow(script), 0);
             receivePeerReport(script, PeerFlows.flow(script.family(), OTHER_CLIENT, VIP, TARGET, TCP), RESET);
@@ -145,7 +145,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
     }
 
     @Test
-    void a_flow_opened_on_this_node_gets_keepalive_probes_only_if_user_space_requests_them() {
+    void a_local_flow_gets_keepalive_probes_only_on_request() {
         runReplicating(Family.V4, script -> {
             script.handshake();
             assertThat(probesAfterIdle(script)).isZero();
@@ -160,7 +160,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_connection_is_reset_if_a_peer_reports_that_it_was_deleted(Family family) {
+    void the_client_gets_an_rst_after_a_peer_deletes_the_connection(Family family) {
         // Test both cases: the peer still owns the connection, or this node has just taken it over.
         for (boolean isPromoted : new boolean[] {false, true}) {
             runReplicating(family, script -> {
@@ -206,12 +206,12 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
     }
 
     @Test
-    void a_dsr_flow_that_was_taken_over_records_the_fins_that_a_peer_reports() {
+    void a_peer_can_still_report_fins_after_this_node_takes_over_a_dsr_flow() {
         runReplicating(Family.V4, script -> {
             takeOverDsrFlow(script);
 
-            // The peer first reports a flow that is 60 s older than ours. That is another connection, so its FINs are
-            // ignored. The second report is only 3 s off, which could be replication delay, so its FINs count.
+            // Weir compares flow ages to decide whether a peer's report is about the same connection. A difference of
+            // 60 s means another connection, so Weir ignores the FINs. A difference of 3 s is just replication delay.
             receivePeerReport(script, dsrFlow(script, PeerFlows.AGE.plusSeconds(60)), CLIENT_FIN | TARGET_FIN);
             assertFlow(script, State.ESTABLISHED, 0);
 

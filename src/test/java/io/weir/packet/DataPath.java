@@ -82,7 +82,7 @@ public final class DataPath implements AutoCloseable {
         poisoned = enabled;
     }
 
-    /** Runs the callback with poisoning turned off; see {@link #setPoisoned}. */
+    /** Runs the callback without filling the BPF scratch memory with junk; see {@link #setPoisoned}. */
     void withoutPoison(Runnable packets) {
         boolean wasPoisoned = poisoned;
         poisoned = false;

@@ -255,9 +255,9 @@ public final class DataPathTables implements AutoCloseable {
     }
 
     /**
-     * Refills a token bucket as if time had passed.
+     * Refills a token bucket as if time had passed. A bucket is stored as a single timestamp.
      *
-     * @param fullAt the bucket's state, which is the time at which it will be full
+     * @param fullAt the time at which the bucket will be full
      * @param elapsed the elapsed time to simulate
      */
     private static void refill(MemorySegment fullAt, long elapsed) {

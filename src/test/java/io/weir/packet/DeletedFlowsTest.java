@@ -44,7 +44,7 @@ class DeletedFlowsTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_target_that_sends_data_on_a_deleted_flow_is_reset(Family family) {
+    void data_from_the_target_gets_an_rst_after_the_flow_is_deleted(Family family) {
         run(family, script -> {
             script.handshake();
             delete(script);
@@ -119,7 +119,7 @@ class DeletedFlowsTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void replies_to_a_deleted_flow_are_answered_with_an_rst_only_for_a_limited_time(Family family) {
+    void a_deleted_flow_eventually_stops_sending_rsts_to_the_target(Family family) {
         run(family, script -> {
             script.handshake();
             delete(script);
@@ -161,7 +161,7 @@ class DeletedFlowsTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_that_is_deleted_twice_is_counted_as_ended_only_once(Family family) {
+    void deleting_a_flow_twice_decrements_the_active_flow_count_only_once(Family family) {
         run(family, script -> {
             script.configure(setup -> setup.withTotals().withEvents());
             script.handshake();

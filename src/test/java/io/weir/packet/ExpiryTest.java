@@ -90,7 +90,7 @@ class ExpiryTest extends PacketNamespaceTest {
     }
 
     @Test
-    void direct_server_return_keeps_a_closed_flow_so_that_late_packets_reach_the_same_target() {
+    void late_packets_of_a_closed_dsr_connection_still_reach_the_same_target() {
         run(Family.V4, script -> {
             script.setModes(Modes.of(Flag.DSR));
             Stream.of(script.syn(CLIENT, VIP), script.tcp(CLIENT, VIP, ACK), script.tcp(CLIENT, VIP, FIN | ACK))
@@ -114,7 +114,7 @@ class ExpiryTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_udp_packet_after_the_idle_timeout_starts_a_new_flow_to_the_same_target(Family family) {
+    void a_udp_client_returns_to_the_same_target_after_the_idle_timeout(Family family) {
         run(family, script -> {
             script.configure(setup -> setup.withTotals().withEvents());
             script.establishUdp();
@@ -175,8 +175,8 @@ class ExpiryTest extends PacketNamespaceTest {
             script.path().objects().startExpiry();
             await(script, () -> script.path().activeFlows(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = script.syn(OTHER_CLIENT, VIP);
-            // ending(TARGET) expects one active flow fewer than after the previous packet. That decrease comes from the
-            // timeout above, not from this SYN.
+            // The first flow has just timed out, which decremented the active flow count. The next assertion covers all
+            // counter changes since the previous packet, so it needs ending(TARGET).
             script.fromClient(syn).ending(TARGET).counting(Count.SYNS).sent(script.forwarded(syn));
             Packet synAck = script.synAck(TARGET, OTHER_CLIENT);
             script.fromTarget(synAck).sent(script.returned(synAck, VIP, OTHER_CLIENT));
@@ -291,7 +291,7 @@ class ExpiryTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_expires_early_after_a_client_rst_if_the_flow_table_is_nearly_full(Family family) {
+    void a_client_rst_makes_a_flow_expire_early_in_a_nearly_full_table(Family family) {
         run(family, script -> {
             script.configure(setup -> setup.withHighWatermark(2));
             script.handshake();

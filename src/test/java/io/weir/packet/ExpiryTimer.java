@@ -31,7 +31,7 @@ final class ExpiryTimer {
                 .doesNotThrowAnyException();
     }
 
-    /** Waits until the expiry timer has finished its current scan of the flows, and then one complete scan. */
+    /** Waits until the expiry timer has scanned the whole flow table. A scan already in progress does not count. */
     static void awaitFullScan(PacketScript script) {
         long rounds = readField(script, "rounds");
         await(script, () -> readField(script, "rounds") > rounds + 1);

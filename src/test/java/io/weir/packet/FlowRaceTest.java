@@ -75,7 +75,7 @@ class FlowRaceTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void concurrent_handshakes_do_not_evict_each_other_from_a_bucket_with_free_slots(Family family) {
+    void concurrent_syns_cause_no_evictions_while_the_hash_bucket_has_room(Family family) {
         int synsPerThread = family == Family.V4 ? 15 : 7;
         assertThat(halfOpenHistogram(family, synsPerThread, synsPerThread))
                 .isEqualTo(Map.of(2L * synsPerThread, ROUNDS));
@@ -83,14 +83,14 @@ class FlowRaceTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_syn_and_its_duplicate_on_another_cpu_create_only_one_half_open_flow(Family family) {
+    void duplicate_syns_on_two_cpus_create_only_one_flow(Family family) {
         int synsPerThread = family == Family.V4 ? 15 : 7;
         assertThat(halfOpenHistogram(family, synsPerThread, 0)).isEqualTo(Map.of((long) synsPerThread, ROUNDS));
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void two_cpus_that_establish_the_same_udp_flow_at_once_create_only_one_flow(Family family) {
+    void duplicate_udp_packets_on_two_cpus_establish_only_one_flow(Family family) {
         Packet request = Packet.between(
                 family, Role.CLIENT, Role.VIP, new Transport.Udp(1, Role.VIP.port(), true, new byte[20]));
         List<byte[]> frames = IntStream.rangeClosed(1, 7)
@@ -157,7 +157,7 @@ class FlowRaceTest extends PacketNamespaceTest {
         });
     }
 
-    /** Returns one segment from each of the client's first 14 ports. */
+    /** Builds 14 TCP segments from the client to the VIP, with source ports 1 to 14. */
     private static List<byte[]> requests(int flags) {
         return IntStream.rangeClosed(1, 14)
                 .mapToObj(port -> packet(Family.V4, Role.CLIENT, port, Role.VIP, Role.VIP.port(), flags)
@@ -166,9 +166,9 @@ class FlowRaceTest extends PacketNamespaceTest {
     }
 
     /**
-     * Races two threads that send SYNs, many times. Returns a histogram of the number of flows created.
+     * Sends SYNs from two threads at once, for many rounds. Returns a histogram of the flows created per round.
      *
-     * @param portOffset 0 to make both threads send the same SYNs
+     * @param portOffset the distance between the two threads' source ports. With 0, both threads send the same SYNs
      */
     private static Map<Long, Integer> halfOpenHistogram(Family family, int synsPerThread, int portOffset) {
         Map<Long, Integer> histogram = new TreeMap<>();

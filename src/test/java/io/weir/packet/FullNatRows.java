@@ -179,8 +179,8 @@ final class FullNatRows {
                             SnatConnection.defaults(script).withClient(TARGET).fromPort(40_000);
                     selfConnection.sendSyn();
                     Packet synAck = selfConnection.reply(script.synAck(TARGET, TARGET));
-                    // sent() assumes that every packet addressed to a target is a request. Here the target connects to
-                    // itself and receives a reply, so correct the expected counters.
+                    // The target is its own client here, so this reply is addressed to a target. sent() would mistake
+                    // it for a request. Move the expected counts from the request counters to the reply counters.
                     int bytes = synAck.ipBytes().length;
                     script.fromTarget(synAck)
                             .counting(TARGET, Count.PACKETS_FORWARD, -1)

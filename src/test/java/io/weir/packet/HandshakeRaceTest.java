@@ -40,7 +40,7 @@ class HandshakeRaceTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_handshake_with_duplicated_packets_establishes_one_flow_and_is_counted_once(Family family) {
+    void duplicate_handshake_packets_establish_only_one_flow(Family family) {
         System.out.println("handshake race: seed " + seed);
         withDataPath(Row.DEFAULT_CAPACITY, path -> {
             try (ExecutorService executor = Executors.newSingleThreadExecutor()) {

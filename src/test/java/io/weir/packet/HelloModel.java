@@ -65,8 +65,8 @@ final class HelloModel {
     }
 
     /**
-     * Whether Weir may connect to a target now. For a connection that belongs to the default target, Weir need not wait
-     * for the whole ClientHello.
+     * Whether Weir may connect to a target now. Weir may connect before the ClientHello is complete, if the client's
+     * data will match no SNI route anyway.
      */
     boolean mayConnect() {
         return mustConnect() || (contiguousBytes() > 0 && SniFixture.targetOf(stream) == OTHER_TARGET);

@@ -283,7 +283,7 @@ final class HelloRows {
                 }));
     }
 
-    /** Opens more connections from one client, and returns the target ports that they reach. */
+    /** Opens ten connections from one client. Returns the ports of the targets that Weir chose. */
     private static Set<Integer> selectedPorts(PacketScript script, SniConnection connection) {
         Set<Integer> ports = new HashSet<>();
         for (int i = 0; i < 10; i++) {

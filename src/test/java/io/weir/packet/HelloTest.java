@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class HelloTest extends HelloFloodCases {
 
     @Test
-    void a_client_hello_can_be_split_at_any_byte_and_its_two_parts_can_arrive_in_either_order() {
+    void a_client_hello_can_be_split_at_any_byte() {
         runCases(1, random -> {
             for (byte[] hello : List.of(
                     ClientHello.ofLength(1800),
@@ -82,7 +82,7 @@ class HelloTest extends HelloFloodCases {
     }
 
     @Test
-    void a_server_name_is_found_even_if_it_ends_at_the_last_byte_of_the_buffer() {
+    void a_server_name_at_the_very_end_of_the_buffer_is_found() {
         byte[] emptyExtensions = ClientHello.join(
                 Collections.nCopies(4300, ClientHello.keyShareExtension(0)).toArray(byte[][]::new));
         List<byte[]> hellos = List.of(
@@ -106,7 +106,7 @@ class HelloTest extends HelloFloodCases {
     }
 
     @Test
-    void random_and_mutated_hellos_get_the_route_that_the_reference_parser_predicts() {
+    void sni_routing_agrees_with_the_reference_parser_on_fuzzed_client_hellos() {
         Set<Outcome> outcomes = new HashSet<>();
         runCases(2000, random -> {
             byte[] bytes = mutated(random);

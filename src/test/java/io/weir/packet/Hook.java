@@ -28,7 +28,7 @@ public enum Hook {
         DROPPED
     }
 
-    /** Converts the return value of a BPF program at this hook to the action that it stands for. */
+    /** Converts a BPF program's return code, such as XDP_PASS, to a {@link Verdict}. */
     public Verdict verdict(int action) {
         if (action == passAction) {
             return Verdict.PASSED;

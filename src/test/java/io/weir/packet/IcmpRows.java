@@ -251,8 +251,10 @@ final class IcmpRows {
     }
 
     /**
-     * Sends an ICMP error about the packet {@code translated}. Expects the client to receive an error about the packet
-     * {@code original}.
+     * Checks that Weir reverses NAT inside an ICMP error for the client.
+     *
+     * @param translated the client's packet after NAT, which the incoming error quotes
+     * @param original the same packet before NAT, which the forwarded error must quote
      */
     static void assertErrorReachesClient(
             PacketScript script, Role sender, Packet translated, Packet original, int quotedBytes) {
@@ -267,8 +269,10 @@ final class IcmpRows {
     }
 
     /**
-     * Sends an ICMP error that quotes a target's reply after NAT ({@code translated}). The target must receive an error
-     * that quotes the reply as it was before NAT ({@code original}).
+     * Checks that Weir reverses NAT inside an ICMP error for the target.
+     *
+     * @param translated the target's reply after NAT, which the incoming error quotes
+     * @param original the same reply before NAT, which the forwarded error must quote
      */
     static void assertErrorReachesTarget(
             PacketScript script, Role sender, Packet translated, Packet original, int quotedBytes) {

@@ -147,7 +147,7 @@ class IdleResetTest extends PacketNamespaceTest {
     }
 
     @Test
-    void an_idle_connection_stops_counting_against_the_connection_limit_once_it_is_reset() {
+    void resetting_an_idle_connection_makes_room_for_a_new_connection() {
         run(Family.V4, script -> {
             script.setPooling(resetOnIdle(TIMEOUT_SECONDS).withLimits(Map.of(TARGET, 1)));
             script.configure(setup -> Pooling.withRotation(setup, TARGET));
@@ -160,7 +160,7 @@ class IdleResetTest extends PacketNamespaceTest {
     }
 
     @Test
-    void a_connection_with_a_very_long_idle_timeout_is_still_reset_when_it_times_out() {
+    void idle_connections_are_reset_even_with_a_very_long_timeout() {
         run(Family.V4, script -> {
             int timeoutSeconds = Setup.TCP_RETENTION_SECONDS + 100;
             script.setPooling(resetOnIdle(timeoutSeconds));
@@ -194,7 +194,7 @@ class IdleResetTest extends PacketNamespaceTest {
     }
 
     @Test
-    void an_idle_timeout_on_a_peer_does_not_end_a_connection_that_is_active_on_this_node() {
+    void an_active_connection_survives_an_idle_timeout_on_a_peer() {
         run(Family.V4, script -> {
             takeOver(script);
             deleteOnPeer(script, RESET_AFTER_SECONDS);
@@ -203,7 +203,7 @@ class IdleResetTest extends PacketNamespaceTest {
     }
 
     @Test
-    void an_idle_connection_ends_on_this_node_when_another_node_resets_it() {
+    void an_idle_timeout_on_a_peer_also_ends_the_idle_connection_on_this_node() {
         run(Family.V4, script -> {
             takeOver(script);
             script.advanceTime(TIMEOUT_SECONDS);
@@ -213,7 +213,7 @@ class IdleResetTest extends PacketNamespaceTest {
     }
 
     @Test
-    void an_active_connection_is_reset_when_an_operator_deletes_it_on_a_peer() {
+    void manually_deleting_a_connection_on_a_peer_resets_the_connection_on_this_node() {
         run(Family.V4, script -> {
             takeOver(script);
             deleteOnPeer(script, TIMEOUT_SECONDS / 2.0);

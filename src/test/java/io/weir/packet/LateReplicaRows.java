@@ -128,9 +128,10 @@ final class LateReplicaRows {
     }
 
     /**
-     * Enables replication, and sets the age of every entry in the map "failure_marks".
+     * Enables replication, and makes the map "failure_marks" look full or empty. The data path uses that map to track
+     * unknown connections while it waits for a peer to replicate them.
      *
-     * @param ageSeconds 0 makes all entries occupied; 2 makes them all expired, and so free for reuse
+     * @param ageSeconds the age to give every entry: 0 for a full map, or 2 for an empty map (all entries expired)
      */
     private static void enableReplication(PacketScript script, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(script.path().objects().map(MapShape.SETTINGS))) {

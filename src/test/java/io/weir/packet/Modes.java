@@ -88,8 +88,8 @@ public record Modes(
                             NodeAbi.Settings.ROUTE_INTERFACE,
                             namespace.index(Side.LOW_MTU))
                     .forEach((field, value) -> settings.writeInt(0, field.offset(), value));
-            // Disable the filter that skips packets not addressed to a VIP. It would also skip replies to the NAT
-            // source addresses.
+            // The data path normally skips packets that are not addressed to a VIP. Turn that filter off, because
+            // targets send their replies to the NAT source addresses.
             for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
                 settings.writeInt(0, NodeAbi.Settings.NO_VIPS.offset() + 4L * word, 0);
             }

@@ -132,8 +132,8 @@ public final class PacketScript {
     }
 
     /**
-     * Returns a UDP datagram that is longer than a TCP header. The XDP fast path skips datagrams shorter than that
-     * header.
+     * Returns a UDP datagram that is long enough for the XDP fast path. The fast path skips datagrams that are shorter
+     * than a TCP header.
      */
     public Packet udp(Role from, Role to) {
         return udp(from, to, 13);

@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 /** Test cases for {@code :per-datagram} together with other features, and for changes of the configuration. */
 final class PerDatagramFeatureRows {
 
-    /** Enough targets for their flow records to overflow one flow table bucket. */
+    /** With this many targets, the flow records no longer fit in one hash bucket. */
     private static final int MANY_TARGETS = 40;
 
     private static final int FIRST_UNUSED_INDEX = 2 * Role.values().length;
@@ -183,8 +183,8 @@ final class PerDatagramFeatureRows {
                             false,
                             true)));
                     script.setModes(Mode.FULL_NAT.modes.withPorts(1000));
-                    // This test needs NAT to use the host's own address as the source. NAT does so for LOW_MTU_TARGET,
-                    // because that target is outside the VIP's subnet.
+                    // Use a target outside the VIP's subnet, so that Weir picks this host's own address as the NAT
+                    // source.
                     socket.setPool(ROUND_ROBIN, LOW_MTU_TARGET);
                     Packet datagram = socket.datagram().withDestination(host, VIP.port());
                     byte[] first = script.path()
@@ -192,8 +192,8 @@ final class PerDatagramFeatureRows {
                             .frame();
                     for (int i = 0; i < 4; i++) {
                         script.fromClient(datagram).sentTo(LOW_MTU_TARGET, datagram, first);
-                        // After 0.25 s, a flow record needs a refresh by the slow path. So steps of 0.2 s make the
-                        // datagrams alternate between the fast and the slow path.
+                        // Alternate between the fast and the slow path. A datagram takes the slow path if its flow was
+                        // last refreshed over 0.25 s ago, which is true after every second step.
                         script.advanceTime(0.2);
                     }
                 }),

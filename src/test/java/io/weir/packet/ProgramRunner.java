@@ -77,7 +77,7 @@ final class ProgramRunner {
         return Arrays.copyOfRange(lastContext, SKB_CONTROL_BLOCK, SKB_CONTROL_BLOCK + CONTROL_BLOCK_BYTES);
     }
 
-    /** Sets skb->cb of the next packet, which must be for a TC program. */
+    /** Sets skb->cb for the next run. That run must use a TC program. */
     void controlBlock(byte[] bytes) {
         controlBlock = bytes.clone();
     }

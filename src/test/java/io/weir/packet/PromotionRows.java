@@ -301,7 +301,7 @@ final class PromotionRows {
     }
 
     private static void addReplica(PacketScript script, int protocol) {
-        // New flows go to a different target, so a test fails if the replicated flow is mistaken for a new one.
+        // The replicated flow uses TARGET. Send new flows elsewhere, so that tests can tell the two apart.
         script.setTargets(OTHER_TARGET);
         script.addReplica(protocol);
     }

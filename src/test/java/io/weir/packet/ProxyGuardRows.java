@@ -26,9 +26,11 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Test cases for guard probes. A guard probe is an empty SYN-ACK that checks whether the target still has a connection
- * open. Without this check, a client could reopen a closed connection by replaying its SYN cookie, and then send its
- * own PROXY header.
+ * Test cases for the defense against forged PROXY headers; see {@code bpf/mode/proxy_guard.h}.
+ *
+ * <p>A client could reopen a closed connection by replaying its SYN cookie, and then send its own PROXY header. So if a
+ * connection may have closed, Weir first checks that the target still has the socket. It does so by sending an empty
+ * SYN-ACK, called a guard probe.
  */
 final class ProxyGuardRows {
 

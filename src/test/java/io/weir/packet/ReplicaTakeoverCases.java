@@ -26,7 +26,7 @@ abstract class ReplicaTakeoverCases extends ReplicasFixture {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void if_two_nodes_have_the_same_flow_the_one_that_saw_the_latest_packet_keeps_it(Family family) {
+    void a_flow_stays_with_the_node_that_saw_the_latest_packet(Family family) {
         runWithReplicas(family, Row.DEFAULT_CAPACITY, (script, replicas) -> {
             script.handshake();
             FlowRecord flow = flow(script, CLIENT, VIP, TARGET);
@@ -82,7 +82,7 @@ abstract class ReplicaTakeoverCases extends ReplicasFixture {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_is_not_handed_over_to_a_peer_if_there_is_no_room_to_keep_a_replica_of_it(Family family) {
+    void a_full_flow_table_prevents_a_handover_to_a_peer(Family family) {
         runWithReplicas(family, Row.DEFAULT_CAPACITY, (script, replicas) -> {
             script.configure(setup -> setup.withBuckets(1));
             script.handshake();
@@ -127,7 +127,7 @@ abstract class ReplicaTakeoverCases extends ReplicasFixture {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_takeover_skips_a_flow_if_the_table_is_full_or_already_has_that_flow(Family family) {
+    void a_takeover_neither_exceeds_the_flow_limit_nor_duplicates_a_flow(Family family) {
         runWithReplicas(family, Row.DEFAULT_CAPACITY, (script, replicas) -> {
             replicas.put(PEER, List.of(flow(script, OTHER_CLIENT, VIP, TARGET)));
             script.configure(setup -> setup.withMaxFlows(0));

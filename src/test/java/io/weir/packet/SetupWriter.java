@@ -121,7 +121,7 @@ final class SetupWriter implements AutoCloseable {
         NodeAbi.Settings.SEED.set(settings, Integer.toUnsignedLong(setup.seed()));
         Set<Optional<IpAddress>> addresses =
                 setup.listeners().stream().map(Listener::address).collect(Collectors.toSet());
-        // Keep the previous configuration's VIPs in the filter, so that pending handshakes to them can finish.
+        // The data path filters packets by VIP. Include the previous VIPs, so that pending handshakes can finish.
         VipFilter filter = VipFilter.of(
                 Stream.concat(addresses.stream(), previousVips.stream()).toList());
         for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {

@@ -18,7 +18,7 @@ import io.weir.packet.Tables.State;
 import io.weir.stats.Reason;
 import java.util.List;
 
-/** Test cases for a client that connects from one port to several VIPs that have the same targets. */
+/** Test cases in which several VIPs share their targets, and a client uses one source port for all the VIPs. */
 final class SharedPortRows {
 
     private SharedPortRows() {}

@@ -221,7 +221,7 @@ final class SniConnection {
                 .replied(HELLO_TAKEN, RejectRows.replyTo(segment, ack).frame());
     }
 
-    /** Expects the data path to react to the client's packet in {@code step} by sending a SYN to the target. */
+    /** Expects the client's packet to trigger a SYN to the target. */
     void expectSynToTarget(Step step) {
         step.counting(target, Count.SYNS).sent(script.forwarded(synToTarget(), target));
     }
@@ -252,9 +252,9 @@ final class SniConnection {
     }
 
     /**
-     * Asserts that this step sends the client's buffered data to the target.
+     * Expects Weir to react to a packet by sending the buffered client data to the target.
      *
-     * @param segments the expected data
+     * @param segments the TCP segments that the target must receive
      */
     void expectReplay(Step step, List<Packet> segments) {
         step.injecting(segments).dropped(HELLO_TAKEN);

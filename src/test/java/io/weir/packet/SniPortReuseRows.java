@@ -176,8 +176,8 @@ final class SniPortReuseRows {
     }
 
     /**
-     * The target still has the previous connection open, so it answers the new SYN with an ACK (RFC 5961). Weir must
-     * send an RST and try again.
+     * Asserts that a new connection replaces an old connection from the same client port. The target still has the old
+     * socket, so it answers the new SYN with a challenge ACK (RFC 5961). Weir must send an RST and repeat the SYN.
      */
     private static void assertReplaces(PacketScript script, SniConnection next, SniConnection previous) {
         next.expectSynToTarget(next.hello(), Outcome.ROUTED);

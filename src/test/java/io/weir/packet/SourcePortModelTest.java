@@ -241,7 +241,7 @@ class SourcePortModelTest extends PacketNamespaceTest {
             }
         }
 
-        /** Adds a peer's connection. Expects success unless an established connection has the same NAT port. */
+        /** Replicates a flow from a peer. This must fail only if an established flow already uses the NAT port. */
         void addReplica(Client client, int port) {
             boolean isTaken = portOwners.containsKey(port) && portOwners.get(port).stage == Stage.ESTABLISHED;
             assertThat(path.replicas()

@@ -66,7 +66,7 @@ public final class Step {
         return counting(Role.TARGET, count);
     }
 
-    /** Adds an expectation that the counter of this reason code increases by one. */
+    /** Expects the counter for this reason code to increase by one. */
     public Step withReason(Reason reason) {
         reasons.merge(reason, 1L, Long::sum);
         return this;
@@ -255,7 +255,7 @@ public final class Step {
         return IpAddress.ofBytes(Arrays.copyOfRange(frame, offset, offset + family.bits() / 8));
     }
 
-    /** Returns the source port of the TCP or UDP packet that was sent, for tests that cannot predict the port. */
+    /** Returns the TCP or UDP source port of the output packet. Useful when a test cannot predict the port. */
     int sourcePort() {
         return ByteBuffer.wrap(outcome.frame()).getChar(family == Family.V4 ? 34 : 54);
     }

@@ -56,7 +56,7 @@ public sealed interface Transport {
             this(sourcePort, destinationPort, flags, sequence, acknowledgment, 0xfaf0, options, data);
         }
 
-        /** Reads the segment of a frame whose IP header has no options. */
+        /** Parses the TCP segment in an Ethernet frame. The IP header must have no options. */
         static Tcp parse(byte[] frame) {
             ByteBuffer bytes = ByteBuffer.wrap(frame);
             int ipOffset = bytes.getChar(12) == 0x8100 ? 18 : 14;

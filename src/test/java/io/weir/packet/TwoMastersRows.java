@@ -155,7 +155,7 @@ final class TwoMastersRows {
                         .withTtl(255));
     }
 
-    /** Builds a test that checks that a packet is not mistaken for another VRRP master's address announcement. */
+    /** Builds a test case: Weir must not mistake the packet for an announcement from a second VRRP master. */
     private static Row ignoredPacketRow(String description, Function<Link, Packet> packet) {
         return rows(description, link -> {
                     link.expectPassed(packet.apply(link)

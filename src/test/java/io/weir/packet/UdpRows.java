@@ -108,8 +108,8 @@ final class UdpRows {
                         .atAllHooks()
                         .counting(Reason.TABLE_FULL),
                 Row.of("UDP flows get half of the table, and the rest is for TCP", script -> {
-                            // With a high watermark of 3 (75% full), the table holds 4 flows. Only 2 of them may be
-                            // UDP.
+                            // Simulate a table of 4 flows: the high watermark is 75% of the table size. UDP may use
+                            // half of the table, so the third UDP flow does not fit.
                             script.configure(setup -> setup.withHighWatermark(3));
                             confirm(script, 5000);
                             confirm(script, 5001);

@@ -175,9 +175,9 @@ final class UnavailableTargetRows {
                             script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
                             Packet data = script.tcp(TARGET, CLIENT, ACK);
                             script.fromTarget(data).passed(Reason.NOT_SERVICE);
-                            // TARGET sent data instead of a SYN-ACK, so this client port is already connected directly
-                            // to TARGET. Weir should send the retransmitted SYN to another target, as soon as the test
-                            // adds one.
+                            // TARGET answered the SYN with data. Weir concludes that the client already has a direct
+                            // connection to TARGET from this port. Once a second target exists, Weir must send the
+                            // retransmitted SYN there.
                             script.fromClient(syn).sent(script.forwarded(syn));
                             script.setTargets(TARGET, OTHER_TARGET);
                             script.fromClient(syn)

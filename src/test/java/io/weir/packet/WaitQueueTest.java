@@ -68,7 +68,7 @@ class WaitQueueTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_fragment_is_not_queued_if_another_fragment_of_its_datagram_has_timed_out(Family family) {
+    void a_fragment_timeout_disables_queueing_for_the_rest_of_the_datagram(Family family) {
         runWithQueue(family, script -> {
             List<Packet> fragments = script.udp(CLIENT, VIP, 1400).fragments(FRAGMENT_BYTES);
             TestRun.Result queued = script.path().runProgram(Hook.INGRESS, Side.CLIENTS, frame(fragments, 1), 0);
@@ -171,8 +171,8 @@ class WaitQueueTest extends PacketNamespaceTest {
     }
 
     /**
-     * A queued packet waits by circling through a veth pair, and a BPF program examines it in each round. This method
-     * runs that program once, and asserts that it returns TC_ACT_REDIRECT.
+     * Simulates one round of waiting. Weir delays a packet by looping it through a veth pair, where a BPF program
+     * examines it. This method runs that program once, and expects TC_ACT_REDIRECT.
      */
     private static TestRun.Result recirculate(PacketScript script, TestRun.Result before) {
         TestRun.Result after = poll(script, before);

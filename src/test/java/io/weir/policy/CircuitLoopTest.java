@@ -89,8 +89,8 @@ class CircuitLoopTest {
 
         assertThat(simulation.closings).isZero();
         long trials = 600 / 30;
-        // Allow 8 connections per half-open period: 3 trial connections, plus 5 (a quarter of the usual 20) in the
-        // second that the breaker needs to reopen.
+        // Each half-open period may admit 8 connections. Three are trial connections. The breaker then takes a second
+        // to reopen, and meanwhile admits up to 5 more (25% of the 20 connections per second).
         assertThat(simulation.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 

@@ -152,7 +152,7 @@ class CircuitTest {
             low baseline              | 5       | 0  | 25
             no baseline               | 0       | 0  | 25
             """)
-    void a_half_open_circuit_admits_little_traffic_at_first_and_then_doubles_it(
+    void a_half_open_circuit_breaker_ramps_up_traffic_exponentially(
             String description, long baseline, long seconds, long percent) {
         Circuit halfOpen = new HalfOpen(Trial.start(baseline, 3, 5000), baseline);
 

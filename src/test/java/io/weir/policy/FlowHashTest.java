@@ -38,7 +38,7 @@ class FlowHashTest {
         assertThat(matches).as("ports with the same of 4 targets, of 1,000").isBetween(180L, 320L);
     }
 
-    /** Returns which of four targets is chosen for each of 1,000 source ports. */
+    /** Hashes 1,000 flows onto four targets, and returns the target index of each flow. */
     private static List<Integer> targets(String seed) {
         FlowHash hash = FlowHash.create(0, Optional.of(new HashSeed(seed).key()));
         return IntStream.range(10_000, 11_000)

@@ -58,7 +58,7 @@ class HybridClockTest {
     }
 
     @Test
-    void a_new_timestamp_is_later_than_the_one_it_replaces_even_if_the_local_clock_is_behind() {
+    void an_update_gets_a_later_timestamp_even_if_the_local_clock_is_behind() {
         HybridTime farAhead = new HybridTime(9_000_000, 4, PEER);
 
         assertThat(HybridClock.of(LOCAL).tick(1_000).after(Optional.of(farAhead)))

@@ -76,7 +76,7 @@ class MaglevTest {
      */
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 5, 10, 20, 100, 1000})
-    void the_other_targets_keep_most_of_their_maglev_slots_when_one_is_removed(int count) {
+    void removing_a_target_leaves_most_other_maglev_slots_unchanged(int count) {
         List<Endpoint> targets = targets(count);
         int size = TableSize.choices(IntStream.generate(() -> 1).limit(count).toArray())
                 .getFirst();

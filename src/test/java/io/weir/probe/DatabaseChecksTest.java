@@ -37,7 +37,7 @@ class DatabaseChecksTest {
         checks.close();
     }
 
-    /** A MySQL server would count each completed TCP handshake without a login as a failed login. */
+    /** This matters for MySQL, which records a failed login whenever a client connects and does not log in. */
     @Test
     void tcp_checks_and_reachability_tests_never_complete_the_tcp_handshake() throws IOException {
         try (ServerSocket server = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"))) {

@@ -62,7 +62,7 @@ class DnsCacheFileTest {
     }
 
     @Test
-    void the_dns_cache_file_has_a_name_limit_and_an_address_limit() throws Exception {
+    void the_dns_cache_file_limits_the_number_of_names_and_addresses() throws Exception {
         DnsCacheFile file = new DnsCacheFile(directory.resolve("names"));
         SortedMap<String, List<IpAddress>> names = new TreeMap<>();
         List<IpAddress> manyAddresses = IntStream.range(0, 300)

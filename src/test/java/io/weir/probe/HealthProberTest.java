@@ -169,7 +169,7 @@ class HealthProberTest {
         "CONNECTION_REFUSED,NETWORK_UNREACHABLE,5",
         "NETWORK_UNREACHABLE,CONNECTION_REFUSED,5"
     })
-    void after_a_local_link_failure_one_passed_check_makes_a_target_healthy_again(
+    void a_target_recovers_faster_if_only_the_local_network_link_was_down(
             CheckError first, CheckError second, int passedChecks) {
         // The target normally needs five passed checks to become healthy again. It needs only one if all its failures
         // were caused by this host's network link.
@@ -191,7 +191,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_health_check_is_retried_if_it_times_out_while_the_network_is_coming_back_up() {
+    void a_timed_out_check_is_retried_during_network_recovery() {
         simulation.setResult(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
         simulation.setResult(OTHER, failed(CheckError.CONNECTION_REFUSED));
         simulation.prober.setTargets(twoProbes(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);
@@ -211,7 +211,7 @@ class HealthProberTest {
 
     @ParameterizedTest
     @CsvSource({"TIMEOUT, true", "NO_ROUTE, true", "TIMEOUT, false"})
-    void an_unanswered_health_check_is_retried_once_if_the_link_has_just_come_back(
+    void an_unanswered_health_check_gets_one_retry_right_after_a_local_link_outage(
             CheckError error, boolean isTargetUp) {
         simulation.setResult(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
         simulation.prober.setTargets(oneProbe(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);
@@ -358,7 +358,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_target_that_starts_as_healthy_stays_healthy_until_the_failure_threshold() {
+    void a_single_failed_check_does_not_make_an_initially_healthy_target_unhealthy() {
         simulation.setResult(TARGET, failed(CheckError.CONNECTION_REFUSED));
         simulation.prober.setTargets(oneProbe(check(Type.TCP, 10_000, 500, 2, 3)), Set.of(), _ -> Status.HEALTHY);
 
@@ -371,7 +371,7 @@ class HealthProberTest {
     }
 
     @Test
-    void checks_beyond_the_concurrency_limit_are_queued_and_all_run() {
+    void checks_beyond_the_concurrency_limit_run_later() {
         int count = HealthProber.MAX_RUNNING + 100;
         Map<ProxyTarget, Probe> probes = new HashMap<>();
         for (int port = 1; port <= count; port++) {

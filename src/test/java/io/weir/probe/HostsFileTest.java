@@ -63,7 +63,7 @@ class HostsFileTest {
         "dot.example,    [10.0.0.6]",
         "other.example,  []"
     })
-    void a_name_on_several_lines_of_the_hosts_file_resolves_to_all_their_addresses(String name, String addresses) {
+    void a_lookup_returns_the_addresses_from_all_matching_lines(String name, String addresses) {
         assertThat(file.addresses(name)).hasToString(addresses);
     }
 

@@ -65,7 +65,7 @@ class ProcessReaperTest {
     }
 
     @Test
-    void child_processes_except_daemons_are_killed_when_a_check_ends() throws Exception {
+    void only_daemon_processes_outlive_a_finished_health_check() throws Exception {
         CompletableFuture<CheckResult> result = start(20_000);
         Files.createFile(directory.resolve("end"));
         assertThat(result.get()).isInstanceOf(CheckResult.Passed.class);

@@ -90,7 +90,7 @@ public final class Worker implements TestExecutionListener {
         plan.getRoots().forEach(this::reportMatchedNames);
     }
 
-    /** JUnit registers the methods of a parameterized class only while the class runs. */
+    /** Handles tests that JUnit discovers only at run time, such as the methods of a parameterized class. */
     @Override
     public void dynamicTestRegistered(TestIdentifier test) {
         reportMatchedNames(test);

@@ -54,7 +54,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_target_failure_is_detected_in_time_if_one_of_the_two_checking_nodes_dies() {
+    void a_target_failure_is_detected_in_time_despite_a_node_crash() {
         Seed.runCases(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.randomTarget();
@@ -110,7 +110,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_healthy_target_stays_in_service_while_its_checking_nodes_restart() {
+    void node_restarts_do_not_take_healthy_targets_out_of_service() {
         Seed.runCases(50, random -> {
             FactCluster cluster = cluster(random, 4);
             List<ProxyTarget> targets = FactEnvironment.TARGETS;
@@ -130,7 +130,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_target_manually_marked_unhealthy_stays_unhealthy_if_the_reporting_node_dies() {
+    void a_manual_health_report_outlives_the_reporting_node() {
         Seed.runCases(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.randomTarget();
@@ -170,7 +170,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void nodes_share_health_checks_only_if_their_targets_match() {
+    void a_node_with_a_different_target_list_runs_all_its_own_health_checks() {
         Seed.runCases(50, random -> {
             FactCluster cluster = cluster(random, 4);
             NodeId other = cluster.randomNode();

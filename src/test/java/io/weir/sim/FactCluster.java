@@ -114,7 +114,7 @@ final class FactCluster {
         world.process(id).ifPresent(node -> ((FactNode) node).command(command));
     }
 
-    /** Stops injecting faults, and runs until all nodes agree or the time allowed for that has passed. */
+    /** Stops injecting faults, and runs the simulation until all nodes agree or a timeout expires. */
     void settle() {
         environment.reset();
         world.healAndRun(3_000);

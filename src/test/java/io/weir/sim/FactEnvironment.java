@@ -127,7 +127,7 @@ final class FactEnvironment {
         }
     }
 
-    /** If {@code allTargets} is false, the last target is left out. */
+    /** Configures a node with all targets, or with all but the last if {@code allTargets} is false. */
     void configure(NodeId node, boolean allTargets) {
         configurations.put(node, allTargets ? ALL : WITHOUT_THE_LAST);
     }

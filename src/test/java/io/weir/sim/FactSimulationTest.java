@@ -70,7 +70,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void all_nodes_open_a_circuit_breaker_within_a_second_after_one_node_opens_it() {
+    void opening_a_circuit_breaker_takes_effect_on_all_nodes_within_a_second() {
         Seed.runCases(200, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().faults(new Faults(0.3, 0.2, 100, 100));
@@ -223,7 +223,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_reported_target_failure_is_withdrawn_when_the_reporting_node_dies_or_stops_checking() {
+    void a_failure_report_is_withdrawn_when_the_reporting_node_stops_checking_the_target() {
         Seed.runCases(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             ProxyTarget target = FactEnvironment.TARGETS.getLast();
@@ -244,7 +244,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void the_cluster_remembers_a_target_failure_as_long_as_one_node_still_sees_it() {
+    void a_target_stays_marked_as_failed_while_any_node_reports_the_failure() {
         Seed.runCases(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             NodeId reporter = cluster.makeUnreachable(FactEnvironment.TARGETS.getLast(), 2);

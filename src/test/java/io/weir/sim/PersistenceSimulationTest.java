@@ -25,9 +25,8 @@ class PersistenceSimulationTest {
     private static final int CLIENTS = 5;
 
     /**
-     * The minimum time between two updates for one client. It exceeds any network delay, so updates cannot arrive out
-     * of order. That matters because an update carries an age instead of a timestamp, so a delayed update looks newer
-     * than it is.
+     * The minimum time between two updates of a client's persistence entry. It exceeds any network delay, so updates
+     * arrive in order. A node could not sort reordered updates, because they carry relative ages, not timestamps.
      */
     private static final int UPDATE_GAP_MS = 4_000;
 

@@ -257,7 +257,7 @@ class RevisionSimulationTest {
     }
 
     @Test
-    void all_nodes_store_an_accepted_configuration_and_no_node_stores_a_refused_one() {
+    void the_cluster_stores_all_accepted_configurations_and_no_refused_configurations() {
         int[] totals = new int[4];
         for (int seed = 0; seed < 60; seed++) {
             Run run = new Run(seed, 2 + seed % 3);
@@ -346,7 +346,7 @@ class RevisionSimulationTest {
     }
 
     @Test
-    void a_joining_node_raises_no_alerts_for_revision_conflicts_that_are_already_resolved() {
+    void a_new_node_does_not_report_resolved_configuration_conflicts() {
         Run run = new Run(4, 2);
         run.world.partition(Set.of(new NodeId("n0")));
         run.world.run(4_000);

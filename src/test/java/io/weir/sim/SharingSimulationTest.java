@@ -73,7 +73,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void a_node_adopts_open_circuit_breakers_from_peers_only_while_sharing_is_enabled() {
+    void a_node_can_opt_out_of_shared_circuit_breaker_state() {
         Seed.runCases(100, random -> {
             FactCluster cluster = threeNodeCluster(random);
             cluster.command(NODE_1, new Event.ForceCircuit(Optional.of("web"), TARGET.endpoint(), CircuitAction.OPEN));
@@ -142,7 +142,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void all_nodes_converge_after_state_sharing_is_randomly_disabled_and_enabled_again() {
+    void all_nodes_converge_after_state_sharing_is_toggled_at_random() {
         Seed.runCases(500, random -> {
             FactCluster cluster = new FactCluster(random, 2 + random.nextInt(3));
             cluster.world().faults(random.nextBoolean() ? Faults.LOSSY : Faults.NONE);

@@ -146,7 +146,7 @@ class FlowStreamTest {
     }
 
     @Test
-    void a_throwing_observer_or_a_closed_subscription_does_not_affect_other_subscribers() throws Exception {
+    void a_subscriber_still_gets_events_when_other_consumers_throw_or_unsubscribe() throws Exception {
         Consumer<FlowEvent> broken = event -> {
             throw new IllegalStateException("broken");
         };

@@ -49,12 +49,12 @@ record ClosedFirewalls(Site site, Traffic traffic) {
     }
 
     /**
-     * Whether the alert {@code connections_fail} is expected when the servers' firewalls reject this service's clients.
-     * The alert fires only for servers that are still in service, so health checks must get through the firewalls.
+     * Whether this service can be used to test the alert {@code connections_fail}. The alert covers only servers that
+     * are in service, so the servers must keep passing health checks while their firewalls reject clients.
      */
     private static boolean isReportable(Service service) {
-        // The alert depends on the servers' RSTs. Weir does not see them with direct server return, and ignores them if
-        // the listener has a port range.
+        // Weir raises the alert when servers answer with RSTs. That rules out DSR, where RSTs bypass Weir, and port
+        // ranges, where Weir ignores RSTs.
         return Stream.of(Feature.DSR, Feature.PORT_RANGE, Feature.CIRCUIT_BREAKER, Feature.SERVERS_ON_NODES)
                         .noneMatch(service::has)
                 && (!service.has(Feature.BGP) || service.has(Feature.SOURCE_NETWORKS));

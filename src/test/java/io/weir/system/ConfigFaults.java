@@ -193,8 +193,8 @@ record ConfigFaults(Site site, Traffic traffic, Feature fault) {
     }
 
     /**
-     * Kills, stops or powers off the active node, and starts it again. The method is chosen at random. Powering off
-     * also removes the node's BPF programs and /run/weir.
+     * Restarts the active node after a kill, a clean stop or a power failure, chosen at random. A power failure also
+     * removes the node's BPF programs and /run/weir.
      */
     private void restart(Consumer<Node> start) {
         NodeEvents events = new NodeEvents(site, site.history);

@@ -266,8 +266,8 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
         return route.servers.stream()
                 .filter(server -> server != REMOVED_SERVER || version != Version.SERVER_REMOVED)
                 .flatMap(server -> TargetFiles.containsServer(service, route, server)
-                        // List the route's target file only once, not once per server. The filter picks server 0 or 2,
-                        // because the test may remove server 1.
+                        // The route's servers share one target file, so emit the file for only one of them. Avoid
+                        // server 1, which the test may remove.
                         ? Stream.of(target(
                                         service,
                                         proxy,

@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Compares the nodes' counts of open connections with the servers' sockets. */
+/** Checks that Weir's connection counts match the number of open sockets on the servers. */
 final class ConnectionCountCheck {
 
     /** How long to wait for the connection counts to match. They are slow to settle after a failover. */
@@ -53,8 +53,8 @@ final class ConnectionCountCheck {
                 .mapToLong(connection -> maxCount(site, connection))
                 .sum();
         long total = counts.stream().mapToLong(Long::longValue).sum();
-        // In an active/standby cluster, the active node must count the open connections itself, because it enforces
-        // connection limits from its own count.
+        // In an active/standby cluster, a correct total is not enough. The active node enforces the connection limits,
+        // so its own count must include every open connection.
         long activeNodeCount = site.steering.usesAllNodes() || counts.size() < site.nodes.size()
                 ? total
                 : counts.get(site.steering.activeNode().index);

@@ -95,8 +95,8 @@ final class DatagramClient implements Runnable {
                 new byte[sendsLargeDatagrams() ? random.nextInt(MTU, MAX_DATAGRAM_BYTES) : 8 + random.nextInt(1000)];
         random.nextBytes(request);
         ByteBuffer.wrap(request).putChar((char) flow.id);
-        // A client on the load balancer itself starts with the loopback MTU. So its first large IPv6 datagram may fail
-        // with "packet too big".
+        // A client that runs on a load balancer node initially assumes the large MTU of the loopback interface. Its
+        // first large IPv6 datagram may therefore fail with "packet too big".
         boolean mayLearnMtu = isOnNode && sendsLargeDatagrams() && flow.plan.family() == Address.Family.V6;
         int receivedBefore = flow.datagramsReceived.get();
         for (int attemptsLeft = flow.plan.isDenied() ? 1 : MAX_ATTEMPTS; ; attemptsLeft--) {

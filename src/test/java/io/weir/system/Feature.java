@@ -237,8 +237,8 @@ enum Feature {
             // A target from a file or an SRV record has a single port, so it cannot serve a port range.
             case TARGET_FILES -> List.of(PORT_RANGE, TARGETS_FROM_SRV);
             case TARGETS_FROM_SRV -> List.of(PORT_RANGE, HOST_NAMES);
-            // ADDRESS_HOOK excludes BGP because Weir rejects that configuration. It excludes TWO_MASTERS because that
-            // test relies on ARP, while the hook installs static neighbour entries.
+            // Weir rejects an address hook together with BGP. The hook also installs static neighbour entries, which
+            // would break the ARP-based TWO_MASTERS test.
             case ADDRESS_HOOK -> List.of(BGP, TWO_MASTERS);
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);
@@ -250,8 +250,8 @@ enum Feature {
     }
 
     /**
-     * Whether this feature makes Weir refuse the given connection. No feature may refuse all of a service's
-     * connections, because some tests search until they find an accepted one.
+     * Whether this feature makes Weir refuse the given connection. Every feature must allow some connections. Otherwise
+     * a test that searches for an allowed connection would loop forever.
      */
     boolean refuses(Connection.Plan plan) {
         return switch (this) {

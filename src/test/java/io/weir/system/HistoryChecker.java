@@ -210,8 +210,7 @@ record HistoryChecker(History history) {
 
     /** Whether two connections may reach different servers because the server pool changed in the meantime. */
     private boolean mayMove(Connection previous, Connection next) {
-        // With SNI routing, a connection reaches a server only after its ClientHello. So "previous" may be served later
-        // than "next".
+        // The connection that started first may reach its server last, because SNI routing waits for the ClientHello.
         double lastServedAt = Math.max(previous.servedAt, next.servedAt);
         return history.periods(Rule.POOL_CHANGES, previous)
                 .anyMatch(period -> period.endedAt >= previous.startedAt && period.startedAt <= lastServedAt);

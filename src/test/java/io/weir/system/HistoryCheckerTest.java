@@ -24,8 +24,8 @@ class HistoryCheckerTest {
     private final History history = new History();
 
     /**
-     * Each row gives the times at which a client's two connections reach their servers. Negative times are before the
-     * drain.
+     * A sticky client connects twice, and reaches two different servers. The first two columns say when each connection
+     * reaches its server, in seconds relative to the start of a drain.
      */
     @ParameterizedTest(name = "served at {0} s and {1} s")
     @CsvSource({"-0.9, -0.6, true", "-0.9, 0.5, false", "2.0, -0.6, false"})

@@ -235,9 +235,10 @@ final class Network {
     }
 
     /**
-     * Disconnects a node from the switches, as in a power failure. The link to its peers goes down before the link to
-     * the clients. Otherwise the node could tell its peers that a connection was reset, although the RST never reached
-     * the client.
+     * Disconnects a node from the switches, as in a power failure.
+     *
+     * <p>The cluster link goes down first. If the client link went down first, the node could report a connection reset
+     * to its peers, but fail to deliver the RST to the client.
      */
     void unplug(int node) {
         changeLinks(node, "ip link set %s down");
@@ -272,9 +273,8 @@ final class Network {
     }
 
     /**
-     * Congests the link to the clients for 0.4 s to delay the SYN-ACKs. All SYNs of a burst then reach the server
-     * before any handshake completes. Otherwise completed connections would fill the server's accept queue, and the
-     * server would drop the remaining SYNs.
+     * Delays SYN-ACKs by congesting the link to the clients for 0.4 s. The delay keeps the server's accept queue from
+     * filling up while a burst of SYNs arrives. With a full accept queue, the server would drop the remaining SYNs.
      */
     private static Void fillQueue() throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {

@@ -146,8 +146,8 @@ record NodeEvents(Site site, History history) {
             Node secondMaster = vrrp.backup();
             vrrp.claimAddresses(secondMaster);
             history.log(secondMaster + " takes the VIPs too");
-            // Try to cause asymmetric routing. All hosts now send to secondMaster, which announced the VIPs last. Make
-            // either the clients or the servers repeat ARP, so that they may switch back to the original master.
+            // Try to make clients and servers use different masters. So far they all use secondMaster, because it
+            // announced the VIPs last. Force one of the two groups to repeat ARP, which the first master may answer.
             site.network
                     .neighbours(site.scenario.seed() % 2 == 0)
                     .forEach(host -> vrrp.expireNeighbourEntries(host, secondMaster));

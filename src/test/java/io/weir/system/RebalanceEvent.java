@@ -103,8 +103,8 @@ final class RebalanceEvent {
     }
 
     /**
-     * Requests the service's rebalance plan until the node answers with this HTTP status. Retries are needed because a
-     * node refuses the request for as long as a target's circuit breaker is half-open.
+     * Polls the service's rebalance endpoint until it returns this HTTP status. The first requests may fail, because a
+     * node refuses to plan a rebalance while a circuit breaker is half-open.
      */
     private static void awaitPlanStatus(Node node, Service service, int status) {
         OPERATIONS_SUCCEED.await(TIMEOUT, () -> {
@@ -115,7 +115,7 @@ final class RebalanceEvent {
         });
     }
 
-    /** Opens many connections, and then closes those of one server. */
+    /** Creates an uneven load: opens many connections, then closes the long-lived connections to one server. */
     private void unbalance(List<Service> services, int server) {
         history.log("close the connections to server " + server);
         for (Service service : services) {
@@ -201,8 +201,8 @@ final class RebalanceEvent {
     }
 
     /**
-     * Lists this test's connections to the proxy that have been open since before {@code time}. Skips connections that
-     * might bypass the VRRP master, because the master would not count them.
+     * Returns this test's open connections to the proxy that were established before {@code time}. A connection is left
+     * out if it might bypass the VRRP master, because the master would not count it.
      */
     private List<Connection> openSince(double time, String proxy) {
         return extraConnections.stream()

@@ -65,8 +65,8 @@ record Scenario(
     private static Service withNewerOptions(Service service, Random random, long seed) {
         Set<Feature> serviceFeatures = EnumSet.copyOf(service.features());
         for (Feature option : Kind.NEWER_OPTION.features()) {
-            // Each option added after SOURCE_NETWORKS gets its own random generator. Drawing more numbers from the
-            // shared generator would change the scenarios that existing seeds produce.
+            // Existing seeds must keep producing the same scenarios. So options declared after SOURCE_NETWORKS use
+            // their own random generators, and leave the shared generator untouched.
             Random generator = option.compareTo(Feature.SOURCE_NETWORKS) > 0
                     ? Seed.random(Objects.hash(seed, service.number(), option.name()))
                     : random;

@@ -88,7 +88,7 @@ record ServerEvents(Site site, History history, int server) {
                 site.steering.activeNode().call("PUT", "health/" + proxy + "/" + target, Map.of("status", status)));
     }
 
-    /** Removes the server from the configuration, and then adds it again with different weights. */
+    /** Removes the server from the configuration. Then adds the server back and changes the target weights. */
     void reconfigure() {
         disableTemporarily(() -> apply(Version.SERVER_REMOVED), () -> apply(Version.WEIGHTS_CHANGED));
     }

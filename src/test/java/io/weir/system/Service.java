@@ -78,7 +78,7 @@ record Service(int number, Set<Feature> features) {
         return families().stream().map(this::targetFamily).distinct().toList();
     }
 
-    /** Whether the configuration names the listener's addresses. */
+    /** Whether the configuration lists the VIPs explicitly. */
     boolean listsVips() {
         return !has(NO_ADDRESS) && !has(LOCAL_ADDRESS);
     }
@@ -156,9 +156,8 @@ record Service(int number, Set<Feature> features) {
     }
 
     /**
-     * Whether the proxy is configured with explicit NAT source addresses. In some setups that translate between IPv4
-     * and IPv6, the default source is the node's own address. These setups need an explicit address to survive a
-     * failover.
+     * Whether the configuration lists NAT source addresses. Some setups with IPv4/IPv6 translation need such a list.
+     * Without it, Weir would use the node's own address, and connections would not survive a failover.
      */
     boolean listsSourceAddresses() {
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());

@@ -16,6 +16,6 @@ interface Steering {
      */
     void join(Node node);
 
-    /** Waits until the other nodes have taken over the traffic of a node that went into standby or was unplugged. */
+    /** Waits until the other nodes have taken over this node's traffic, after a standby command or power failure. */
     void leave(Node node);
 }

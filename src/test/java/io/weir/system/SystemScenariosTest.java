@@ -75,7 +75,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void adding_config_faults_to_a_scenario_keeps_its_other_events_and_its_initial_configuration() {
+    void adding_config_faults_leaves_the_rest_of_a_scenario_unchanged() {
         scenarios(50).forEach(scenario -> {
             Scenario withoutFaults = scenario.withoutConfigFaults();
             assertThat(withoutFaults.withReleasedKeysOnly().events())
@@ -140,7 +140,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void a_failing_scenario_is_minimized_and_can_be_replayed_by_the_printed_command() {
+    void the_replay_command_reproduces_the_minimized_scenario() {
         Scenario original = scenarios(100)
                 .filter(scenario -> !fakeRun(scenario).passed())
                 .findFirst()

@@ -78,11 +78,11 @@ record TargetFiles(Site site) {
     }
 
     /**
-     * Deletes the target files, and then runs {@code event}. The nodes must remember the targets that they last read,
+     * Runs {@code event} while the target files are missing. The nodes must keep the last target list that they read,
      * even across a restart.
      *
-     * <p>Before the deletion, one server is removed from the files, to expose any node that reverts to its initial
-     * targets. Services with a backup server keep all their servers, so that the backup stays inactive.
+     * <p>This method first removes one server from the files, so that the last list differs from the initial list. It
+     * skips that step for services with a backup server, because the removal could activate the backup.
      */
     void runWithFilesMissing(Runnable event) {
         if (services().isEmpty()) {

@@ -59,7 +59,7 @@ final class Traffic implements AutoCloseable {
                 Thread::startVirtualThread);
     }
 
-    /** Opens no more connections. */
+    /** Stops opening new connections. */
     void stop() {
         running = false;
         generator.join();

@@ -84,8 +84,8 @@ final class Vrrp implements Steering {
     }
 
     /**
-     * Waits until the host has learned the MAC of the node that announced the VIPs. Then deletes the host's neighbour
-     * entries for the VIPs.
+     * Makes a host resolve the VIPs again, by deleting its neighbour entries for them. First waits until those entries
+     * point to {@code announcer}.
      *
      * <p>Avoid "ip neighbour flush": it can delete an entry twice, which makes the host repeat its ARP request. In a
      * split brain, both VRRP masters answer a repeated request, so the host could learn the wrong MAC.

@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** A fake that reports the connection failures that a test adds to it. */
+/** A fake source of connection failures. Tests add the failures to its queue. */
 public final class FakeFailures implements FailureSource {
 
     public final Queue<FailedConnection> queue = new ConcurrentLinkedQueue<>();

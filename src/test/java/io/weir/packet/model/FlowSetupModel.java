@@ -64,8 +64,8 @@ final class FlowSetupModel {
                 && !packet.isLaterFragment
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payloadLength(packet) != 0) {
-            // A target sends no data before its SYN-ACK, so this packet belongs to another connection, which the client
-            // opened directly to the target. (The BPF code also applies this rule to empty ACKs.)
+            // A target never sends data before its SYN-ACK. So this data must belong to a separate connection that
+            // bypasses Weir. (The BPF code treats empty ACKs the same way.)
             halfOpen.hasDirectConnection = true;
             return null;
         }
@@ -257,7 +257,7 @@ final class FlowSetupModel {
     }
 
     /**
-     * Handles a client's packet whose flow is half open.
+     * Handles a packet from the client of a half-open flow.
      *
      * @param isNew whether this packet created the flow
      */

@@ -22,8 +22,8 @@ final class Output {
     }
 
     /**
-     * The reverse path check: whether a reply arrived on the interface that leads to its sender. Tagged replies from
-     * the test's VLAN always pass, because Weir cannot tell which VLAN device will receive them.
+     * Models the reverse path check: a reply must arrive on the interface that leads back to its sender. VLAN-tagged
+     * replies from the test VLAN are exempt, because Weir cannot tell which VLAN device will receive them.
      */
     boolean isFromTarget(Hook hook, Side side, ParsedPacket packet) {
         boolean isDeviceUnknown = packet.tagged && hook != Hook.EGRESS && RouteModel.mayBeTagged(packet.source);

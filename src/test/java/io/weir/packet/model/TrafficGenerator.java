@@ -87,8 +87,8 @@ final class TrafficGenerator {
     /** Returns a random flow age of up to 20 seconds. */
     private int ageMillis() {
         int seconds = random.nextInt(20);
-        // A target's RST counts as a failure only in a flow's first second. The kernel's clock runs ahead of the
-        // model's, so the two could disagree about a flow that is exactly 1 s old.
+        // Avoid an age of exactly 1 s, the cutoff for counting a target's RST as a failure. The kernel's clock is
+        // slightly ahead of the model's clock, so the kernel and the model could disagree at that boundary.
         return (seconds == 1 ? 20 : seconds) * 1000;
     }
 
@@ -169,7 +169,7 @@ final class TrafficGenerator {
         return arrival(packet, false);
     }
 
-    /** Returns a random packet from the target of a known flow, or a client's packet if the model has no flows. */
+    /** Picks a random flow and returns a packet from its target. If no flow exists, returns a client's packet. */
     private Arrival fromTarget(Model model) {
         List<Flow> flows = model.state.table.flows().stream()
                 .filter(flow -> flow.state != Tables.State.REPLACED)

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class FrameTest {
 
     @Test
-    void the_first_ipv6_fragment_shows_its_ports_and_a_later_one_shows_none() {
+    void ports_are_shown_only_for_the_first_ipv6_fragment() {
         assertThat(fragmentAt(0)).isEqualTo("[2001:db8::9]:4000 > [2001:db8::80]:53 udp 16 B");
         assertThat(fragmentAt(1448)).isEqualTo("2001:db8::9 > 2001:db8::80 fragment");
     }
