@@ -171,7 +171,7 @@ class TakeoverTest extends TakeoverFixture {
             TrafficLab.await(() -> new Counters(_ -> expiry).jiffies() - closedJiffies
                     > 2L * settings.jiffies().hz());
         } catch (Exception e) {
-            throw new AssertionError("cannot close flows after" + step, e);
+            throw new AssertionError("cannot close flows after " + step, e);
         }
     }
 

@@ -309,6 +309,7 @@ public final class Takeover implements AutoCloseable {
         try (SettingsTable settings = new SettingsTable(source.map(MapShape.SETTINGS))) {
             int highWatermark = settings.highWatermark();
             settings.writeHighWatermark(0);
+try {
             Counters.Expiry before = counters.expiry();
             long deadlineNanos = System.nanoTime() + EVICTION_TIMEOUT_NANOS;
             Counters.Expiry latest = before;
@@ -318,7 +319,9 @@ public final class Takeover implements AutoCloseable {
                 LockSupport.parkNanos(EVICTION_PAUSE_NANOS);
                 latest = counters.expiry();
             }
-            settings.writeHighWatermark(highWatermark);
+} finally {
+settings.writeHighWatermark(highWatermark);
+}
         }
     }
 
