@@ -27,7 +27,7 @@ static __always_inline enum flow_state confirmed_change(const struct scratch *sc
 	return flow_change(scratch->id, scratch->word, event, added);
 }
 
-/* Whether XDP must leave the packet to TC, because the NIC may have stripped its VLAN tag. */
+/* Whether XDP must leave a packet to TC, because it may change the flow's state and its VLAN tag may be hidden. */
 static __always_inline bool must_defer_for_vlan(const struct scratch *scratch)
 {
 	/*

@@ -182,7 +182,7 @@ static __always_inline __s64 translate_in_place(struct packet *packet, void *fra
 /*
  * Returns false if another CPU has reused the flow record while the caller was reading it.
  *
- * Compute "digest" from the fields that were read; see flow_is_unchanged(). Target, mode and tunnel can be left out.
+ * See flow_is_unchanged() for how to compute "digest". This function adds the target, mode and tunnel fields itself.
  */
 static __always_inline bool found_is_unchanged(const struct found_flow *found, __u64 digest)
 {

@@ -170,8 +170,8 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether a target's reply belongs to a known connection that bypasses the VIP. Unlike is_direct_reply(), this also
- * works after the client has completed a handshake through the VIP.
+ * Whether a target's reply belongs to a known connection that bypasses the VIP. Unlike is_direct_reply(), this does not
+ * take a payload as proof, so it also works if the connection through the VIP is established.
  */
 __noinline bool is_known_direct_reply(hook_context *context, struct packet *packet)
 {

@@ -64,8 +64,8 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	/* Whether a half-open flow lives until the client's second SYN retransmission, at 3 s. */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	/*
-	 * Clients retransmit a SYN at 1 s and at 3 s. The normal timeout of 0.5 s switches targets on the first
-	 * retransmission. With session persistence, the timeout is 1.5 s, so the first target gets a second chance.
+	 * Clients retransmit a SYN at 1 s and at 3 s. The normal timeout of 0.5 s switches targets at 1 s. With session
+	 * persistence, the first target gets 1.5 s and thus a second chance, but only if has_time is true.
 	 */
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
 

@@ -47,8 +47,8 @@ __noinline bool shadow_resolve_target(struct flow_entry *entry)
 	index = bpf_map_lookup_elem(&target_indices, &key);
 	/*
 	 * A flow from VIP:80 to 10.0.0.1:80 can match two configured targets: "10.0.0.1:80" and the portless
-	 * "10.0.0.1:any". If both exist, the listener decides. A multi-port listener that preserves the destination
-	 * port gets the portless target.
+	 * "10.0.0.1:any". If both exist, choose the portless target only if the listener has several ports and
+	 * preserves the destination port.
 	 */
 	if (key.port == entry->flow.vip_port && may_be_in_range(key.port)) {
 		key.port = 0;

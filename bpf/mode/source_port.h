@@ -132,7 +132,7 @@ __noinline bool collides_with_listener(struct flow_entry *entry)
 		return true;
 	/*
 	 * The port may be in a listener's port range. Report a collision only if the listener is on the NAT source
-	 * address. Otherwise one large port range could leave too few ports for NAT.
+	 * address. Blocking a large range on every address could leave too few ports for NAT.
 	 */
 	source_address(source, &entry->flow, entry->addresses.vip, 4);
 	return listener_at(source, entry->flow.source_port, entry->flow.protocol, translated_family(&entry->flow));
@@ -221,8 +221,8 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
  *
  * "id" identifies the flow that needs the port:
  * - For a new connection, pass NO_FLOW.
- * - For a replicated or upgraded flow, pass its id. Such a flow cannot switch ports, so it may also evict any flow that
- *   is not in FLOW_ESTABLISHED.
+ * - For a flow copied from a peer or during an upgrade, pass its id. Such a flow cannot switch ports, so it may also
+ *   evict any flow that is not in FLOW_ESTABLISHED.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)

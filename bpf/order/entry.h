@@ -68,8 +68,8 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 /*
  * Whether a peer's report of a FIN or RST is about this flow.
  *
- * Clients reuse ports, so the report could be about an earlier connection. To detect that, compare the ages of the two
- * connections, with a margin for replication delay.
+ * Clients reuse ports, so the report could be about an earlier connection. Reject the report if its connection is older
+ * than this flow, allowing a margin for replication delay.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)
@@ -89,7 +89,7 @@ static __always_inline bool is_peer_current(const struct flow_order *order, cons
 	__u32 margin = is_inherited_dsr || has_random_translation(flow) ? MAX_REPORT_DELAY_SECONDS * settings->hz :
 									  settings->hz / 2;
 
-	/* If this check rejects a valid report, keepalive probes detect the closed connection later. */
+	/* This check can reject a valid but late report. Keepalive probes then detect the closed connection. */
 	return order->age <= elapsed(flow->created, now) + margin;
 }
 

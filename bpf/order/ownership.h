@@ -204,7 +204,7 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 
 /*
  * Handles a replica that arrives late. If this node is already forwarding the connection, it takes the flow over from
- * the peer. Otherwise the peer might never learn of a FIN or RST that passed through this node.
+ * the peer. Without the takeover, the peer might never learn of a FIN or RST that passed through this node.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

@@ -40,8 +40,8 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 }
 
 /*
- * Whether a VLAN-tagged packet is exempt from the reverse path check. For example, a target is reached through
- * eth0.100, but Weir sees the target's packets on eth0. They would always fail the check.
+ * Whether the packet has a VLAN tag and is expected on a virtual interface, such as eth0.100. Such a packet is exempt
+ * from the reverse path check: Weir sees it on eth0, so the check would always fail.
  */
 static __always_inline bool may_be_tagged(const struct packet *packet, __u32 expected)
 {

@@ -39,8 +39,8 @@ static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, _
 {
 	for (int i = 0; i < LIMIT_TRIES; i++) {
 		/*
-		 * Read *full_at before the clock, so that "now" is never older than the bucket's last update. With an
-		 * outdated "now", the code below could refill the bucket by mistake.
+		 * Read *full_at before the clock, because another CPU may update the bucket between the two reads. If
+		 * "now" were older than *full_at's last update, the code below could refill the bucket by mistake.
 		 */
 		__u64 before = *(volatile __u64 *)full_at;
 		__u64 now = bpf_jiffies64() * rate;
