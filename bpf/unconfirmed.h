@@ -181,8 +181,8 @@ static __always_inline enum step pick_up(hook_context *context, struct scratch *
 	}
 	/*
 	 * During an upgrade, this packet's flow may not be in the new flow table yet. Plain hashing would find the same
-	 * target again. Other methods, such as round robin or retries, may not, and a wrong target would reset the
-	 * connection. So drop the packet in those cases.
+	 * target again. With retries or another method, such as round robin, Weir could pick the wrong target, which
+	 * would reset the connection. So drop the packet in those cases.
 	 */
 	if ((is_pooled(service, settings) || service->retries) && is_expiry_paused(settings, jiffies()))
 		return refuse(scratch, REASON_FLOW_PENDING);

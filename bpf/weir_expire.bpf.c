@@ -104,7 +104,7 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
-	/* Every DSR flow has ANSWERED_UNPROVEN set, so ignore that flag in DSR. Otherwise no DSR flow could fail. */
+	/* Ignore ANSWERED_UNPROVEN in DSR. Every DSR flow has that flag, so none would ever count as failed. */
 	return is_in(IN_HANDSHAKE, flow->state) && (!(flow->answered & ANSWERED_UNPROVEN) || flow->mode & MODE_DSR);
 }
 

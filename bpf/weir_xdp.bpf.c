@@ -85,7 +85,7 @@ SEC("xdp.frags")
 int weir_xdp_local(struct xdp_md *context)
 {
 	/*
-	 * The argument "true" passes a packet on to TC if its checksum might be incomplete due to offloading. Only TC
+	 * With "true", xdp_main() leaves a packet to TC if its checksum might be incomplete due to offloading. Only TC
 	 * can detect such a checksum reliably.
 	 */
 	return xdp_main(context, true);

@@ -87,8 +87,8 @@ public interface CommandServices {
     /**
      * Returns the errors that a running node would report if it reloaded this file.
      *
-     * @param isReplacement true if the node may have been started with a different file. The node is then found by its
-     *     {@code :pin-path}
+     * @param isReplacement true if the node may have been started with a different file, and must be found by this
+     *     file's {@code :pin-path}; false to find the node that was started with this file
      */
     List<String> reloadErrors(Path file, boolean isReplacement);
 

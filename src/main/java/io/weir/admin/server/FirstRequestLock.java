@@ -31,7 +31,7 @@ final class FirstRequestLock implements Filter {
         }
     }
 
-    /** Releases the waiting requests. Call this at the start of the request handler, which may be slow. */
+    /** Releases the waiting requests. Call this first in the handler, so that a slow request does not block them. */
     void markInitialized() {
         isInitialized = true;
         unlock();
