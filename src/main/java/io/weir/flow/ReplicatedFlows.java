@@ -29,14 +29,14 @@ final class ReplicatedFlows {
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
 
     /**
-     * When the replica table is full, this node drops the peer's new flows and requests them again later. Resending is
-     * costly, so the request waits until 1/16 of the table is free.
+     * When the replica table is full, this node cannot store the peer's new flows, and requests them again later.
+     * Resending is costly, so the request waits until 1/16 of the table is free.
      */
     private static final int FREE_DIVISOR = 16;
 
     /**
-     * This node tracks at most twice as many flows per peer as the replica table can hold. It drops any further flows,
-     * and requests them again later.
+     * This node tracks at most twice as many flows per peer as the replica table can hold. It ignores reports of
+     * further flows, and requests them again later.
      */
     private static final int CAPACITY_FACTOR = 2;
 

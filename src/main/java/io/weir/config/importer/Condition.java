@@ -11,7 +11,7 @@ import java.util.function.Predicate;
  * Tests whether an imported rule applies to a connection.
  *
  * @param keySets the server names or client prefixes that the test requires, used to speed up rule lookup. For example,
- *     [{a.com, b.com}, {10.0.0.0/8}] means "the name is a.com or b.com, and the client is in 10.0.0.0/8"
+ *     [{a.com, b.com}, {10.0.0.0/8}] can match only if the name is a.com or b.com and the client is in 10.0.0.0/8
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 

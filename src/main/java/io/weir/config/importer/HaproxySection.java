@@ -233,7 +233,7 @@ final class HaproxySection {
     }
 
     /**
-     * Sets the proxy's idle timeout to the longest timeout of its HAProxy backends, because a Weir proxy has only one.
+     * Sets the proxy's idle timeout to the longest of its HAProxy backends' timeouts, because Weir has one per proxy.
      * If any backend has no timeout, removes :on-idle, so that Weir does not reset idle connections.
      */
     private void putIdleTimeout(List<HaproxySection> parts) {

@@ -116,7 +116,7 @@ public final class KernelReplicaTable implements Replicas {
         return new Result(stored[0], kept, refused, unknown);
     }
 
-    /** Whether any flow uses source NAT. This is a hot path, and a stream would be slow without the C2 JIT. */
+    /** Whether any flow uses source NAT. Avoids streams: this is a hot path, and Weir runs without the C2 JIT. */
     private static boolean hasSourceNat(List<FlowRecord> flows) {
         for (FlowRecord flow : flows) {
             if (flow.source().isPresent()) {

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds out which targets the peers' flows use, by scanning the flow table in a background thread. This node must keep
- * those targets even after they are removed from the configuration.
+ * a target while a peer has flows to it, even if the target was removed from the configuration.
  */
 public final class ReplicaTargetScan implements AutoCloseable {
 

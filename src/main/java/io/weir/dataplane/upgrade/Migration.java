@@ -152,8 +152,8 @@ final class Migration {
     }
 
     /**
-     * Whether the flow is in its TCP handshake. Such flows are copied only after the old BPF programs have stopped. An
-     * earlier copy could become stale, and the new programs would then translate packets incorrectly.
+     * Whether the flow is in its TCP handshake. The old BPF programs can still advance a handshake, so such flows are
+     * copied only after those programs stop. A stale copy would make the new programs mistranslate packets.
      */
     private static boolean isInHandshake(OldFlow flow) {
         return flow.state() == FlowState.SYN_SENT || flow.state() == FlowState.SYN_RECEIVED;
@@ -196,8 +196,7 @@ final class Migration {
                     FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_CLAIM);
                 },
                 (_, _) -> {});
-        // Any packet can make this node take over a peer's flow. So claim all flows that had traffic during the
-        // upgrade.
+        // Any flow that had traffic during the upgrade may have been taken over from a peer, so claim them all.
         flows.forEach(flow -> {
             if (flow.state() == FlowState.ESTABLISHED && isAtOrAfter(flow.lastSeen(), since)) {
                 batch.add(flow);
@@ -261,8 +260,8 @@ final class Migration {
      * @param switchTime when the switch to the new programs began, in jiffies
      */
     void closeEnded(List<Migration> migrations, long switchTime) {
-        // A flow counts as ended if it is in the new table but not in the old one. This test works only if the new
-        // table started out empty (hasCopiedMaps is true).
+        // A flow counts as ended if it is in the new table but not in the old one. That is wrong if the new table was
+        // already in use (hasCopiedMaps is false), because the flow may have started there.
         if (!hasCopiedMaps || isExpiryPaused) {
             return;
         }

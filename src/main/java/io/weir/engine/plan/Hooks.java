@@ -86,8 +86,8 @@ public record Hooks(Set<String> replies) {
     private List<String> replyInterfaces(State state) {
         Set<String> names = new HashSet<>(replies);
         boolean sharesFlows = state.settings().control().cluster().sharesFlows();
-        // Targets on this host reply through lo. Weir must translate these replies only if the flow uses source NAT.
-        // There are two such cases: IPv4/IPv6 translation, and flows taken over from a peer.
+        // Targets on this host reply through lo. These replies need translating only if the flow uses source NAT. For a
+        // local target, that happens in two cases: IPv4/IPv6 translation, and flows taken over from a peer.
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }

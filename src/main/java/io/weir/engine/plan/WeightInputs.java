@@ -32,7 +32,7 @@ record WeightInputs(
     }
 
     /**
-     * Whether to select targets by hashing only the client's address. This also helps with a sticky table: a new client
+     * Whether to select targets by hashing only the client's address. A sticky table needs this too: a new client
      * has no table entry yet, but its parallel connections must all reach the same target.
      */
     boolean isByClient(boolean isPersistent) {
