@@ -96,7 +96,7 @@ class RefusedReloadTest extends ReloadFixture {
     }
 
     @Test
-    void a_reload_is_rolled_back_if_a_data_path_write_fails() throws Exception {
+    void a_reload_is_rolled_back_completely_if_a_data_path_write_fails() throws Exception {
         int port = freePort();
         writeConfig(WEB.replaceAll("10.0.0.2", "10.0.0.3"), ":metrics {:enabled true :port " + port + "}");
         dataplane.failsWrite = _ -> true;

@@ -93,7 +93,7 @@ public record Listen(
 
     /**
      * Returns the interfaces to listen on. If none are configured, uses the interfaces in each VIP's subnet. If there
-     * are no such interfaces either, uses every interface that has an address.
+     * is no VIP, or a VIP is in no local subnet, uses every interface that has an address.
      *
      * @param networks the subnets, by interface name
      */

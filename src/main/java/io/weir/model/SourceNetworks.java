@@ -16,7 +16,7 @@ public final class SourceNetworks {
 
     private SourceNetworks() {}
 
-    /** Returns a warning if this NAT source address would make connections break in a BGP failover. */
+    /** Returns a warning if connections with this NAT source address break when BGP moves them to another node. */
     public static Optional<String> risk(IpAddress address, Proxy proxy, Settings settings) {
         if (proxy.sourceAddresses(settings).stream().noneMatch(listed -> listed.family() == address.family())) {
             return Optional.of("connections of " + proxy.name() + " end when routers send them to another node: write"

@@ -78,8 +78,8 @@ public record Imbalance(List<Load> loads, int reconnecting) {
         int[] weights = new int[surplus.length];
         for (int i = 0; i < weights.length; i++) {
             if (surplus[i] < 0) {
-                // A target that has 10 connections too few gets the weight 10. The least-connections algorithm already
-                // favours such targets, so it uses the normal weight.
+                // The weight is the number of connections that the target lacks. The least-connections algorithm
+                // already favours underloaded targets, so it uses the normal weight.
                 weights[i] = isLeastConnections ? loads.get(i).weight() : -surplus[i];
             }
         }

@@ -95,7 +95,7 @@ public final class Maglev {
             this.skip = new int[order.length];
             this.slots = new int[size];
             this.taken = new long[(size + 63) / 64];
-            // Any array length would be correct. This one is tuned for speed.
+            // The length affects only speed. A length proportional to the square root of the table size is fastest.
             this.freeSlots = new int[(int) Math.sqrt(size / 5.0)];
             for (int rank = 0; rank < order.length; rank++) {
                 long hash = hash(names[order[rank]]);

@@ -4,7 +4,7 @@ import io.weir.model.WhenNoTarget;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Marks targets that count as unhealthy but may still work. Weir uses such targets as a last resort. */
+/** Why a target counts as unhealthy although it has not failed this node's checks. Such targets are a last resort. */
 public enum UnhealthyOrigin {
     /** The normal case: the target's health status is not in doubt. */
     NONE,

@@ -124,8 +124,8 @@ public final class Weights {
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);
-            // If all targets are excluded or half-open, use the configured weights. Otherwise the first target whose
-            // circuit breaker became half-open would get all the traffic.
+            // If all targets are excluded or half-open, use the configured weights. This keeps a single target with a
+            // half-open circuit breaker from getting all the traffic.
             exact[i] = anyAvailable ? share(candidate) : lastResortShare(candidate, rejects);
             if (!candidate.isSpare()) {
                 configured.accept(candidate.weightPerAddress());

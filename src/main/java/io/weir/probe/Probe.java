@@ -41,7 +41,7 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns a copy that connects as the proxy's clients do, with the same PROXY protocol and DSR settings. By
+     * Returns a copy that connects to the target as the proxy does, with the same PROXY protocol and DSR settings. By
      * default, these settings do not apply if the check has a separate port.
      */
     public Probe behind(Proxy proxy) {

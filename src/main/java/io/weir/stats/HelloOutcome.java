@@ -16,7 +16,7 @@ public enum HelloOutcome {
     INCOMPLETE,
     /** The client abandoned the connection before a target was chosen. */
     ABANDONED,
-    /** A newer connection evicted this one from the table before the ClientHello arrived. */
+    /** A newer connection evicted this one from the table before its server name arrived. */
     EVICTED;
 
     public String text() {

@@ -120,7 +120,7 @@ public final class Discovery implements AutoCloseable {
         configure(desired);
         Set<String> sources = configured.sources().keySet();
         if (sources.isEmpty()) {
-            file.write(Map.of()); // delete the saved target lists, which would become stale
+            file.write(Map.of()); // delete the saved target lists, or a later configuration could use stale ones
             return Map.of();
         }
         return load(sources, file.read());

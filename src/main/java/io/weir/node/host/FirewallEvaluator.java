@@ -109,7 +109,7 @@ record FirewallEvaluator(Map<String, List<JsonNode>> rules, FirewallPacket packe
             return Optional.empty();
         }
         if (matches == FirewallMatch.MAYBE) {
-            // We cannot tell whether this rule matches. That does not matter if its verdict is the expected one. For
+            // We cannot tell whether this rule matches. It is safe to skip if its verdict is the expected one. For
             // example, an "accept" rule makes no difference if a later rule accepts the packet anyway.
             return outcome == expected ? Optional.empty() : Optional.of(Outcome.UNSURE);
         }

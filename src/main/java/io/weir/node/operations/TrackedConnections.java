@@ -34,7 +34,7 @@ public final class TrackedConnections implements Connections {
 
     private static final int END_BATCH = 1024;
 
-    /** How many connection keys to prefetch at first when paging through the flow table. They take up to 42 MB. */
+    /** The most connection keys that a listing's first scan caches for later pages. They take up to 42 MB. */
     private static final int READ_AHEAD = 1 << 20;
 
     private static final int GROWTH_FACTOR = 4;

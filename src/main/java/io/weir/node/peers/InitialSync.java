@@ -45,7 +45,7 @@ public final class InitialSync {
     /**
      * Starts waiting for the peers' state.
      *
-     * @param resumed true to skip the wait, because the node was already in sync before this process started
+     * @param resumed true to skip the wait, because the node was ready for traffic before this process started
      * @param exclusion supplies the reason why this node cannot join the cluster, or empty
      * @param missing supplies a description of the state that has not arrived yet, or empty
      * @param progress a counter that rises as data arrives

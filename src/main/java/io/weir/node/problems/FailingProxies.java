@@ -47,7 +47,7 @@ public final class FailingProxies {
     /** After a connection failure is detected, it counts toward an alert for this long. */
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
 
-    /** The pause between polls is this time multiplied by the number of BPF counters, which are slow to read. */
+    /** Reading BPF counters is slow, so each counter adds this much time to the minimum pause between polls. */
     private static final Duration PAUSE_PER_COUNTER = Duration.ofNanos(500_000);
 
     private final DataPathCounts counts;
