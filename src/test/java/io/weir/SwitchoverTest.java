@@ -62,7 +62,7 @@ class SwitchoverTest extends SwitchoverFixture {
     }
 
     @Test
-    void setup_keeps_nginx_running_if_nginx_also_serves_http() throws IOException {
+    void setup_keeps_nginx_running_and_monitored_if_nginx_also_serves_http() throws IOException {
         write("keepalived/keepalived.conf", KEEPALIVED.replace("haproxy", "nginx"));
         Path nginx = write("nginx/nginx.conf", NGINX + "http { include sites-enabled/*; }\n");
 

@@ -147,7 +147,7 @@ class ChangesTest {
     }
 
     @Test
-    void a_detailed_diff_truncates_added_values_but_not_changed_values() {
+    void a_detailed_diff_truncates_long_added_values_but_not_changed_values() {
         String prefix = "x".repeat(2000);
 
         assertThat(new Change("a", Optional.of(prefix + 1), Optional.of(prefix + 2), false).detailedLine())

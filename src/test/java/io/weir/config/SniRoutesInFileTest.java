@@ -34,7 +34,7 @@ class SniRoutesInFileTest {
     }
 
     @Test
-    void sni_routes_on_a_udp_listener_cause_a_note_about_quic() {
+    void only_udp_listeners_get_the_note_that_sni_routes_do_not_support_quic() {
         assertThat(file.notes()).anyMatch(note -> note.contains("QUIC"));
         assertThat(ConfigFile.read(FILE.replace(":listen {", ":listen {:protocols [:tcp] "), "tls.edn")
                         .notes())

@@ -43,7 +43,7 @@ class StoredListTest {
     }
 
     @Test
-    void an_access_list_can_be_embedded_in_a_configuration_and_read_back() {
+    void an_embedded_access_list_is_readable_without_its_original_file() {
         assertThat(StoredList.embed(TEXT, List.of(StoredList.of(LIST, "lb 1", 1_790_000_000_000L))))
                 .isEqualTo(TEXT + FORMAT_1);
         assertThat(allowedPrefixes(TEXT + FORMAT_1)).isEqualTo(LIST.all());

@@ -36,8 +36,8 @@ import org.junit.jupiter.api.Test;
 class PeerFlowsTest extends PeerFlowsFixture {
 
     /**
-     * The flow decoder caches the VIP, target and proxy of recent flows. To detect false cache hits, this test uses
-     * many flows with nearly identical values.
+     * The flow decoder caches the VIP, target and proxy of recent IPv4 flows. To detect false cache hits, this test
+     * uses many flows with nearly identical values.
      */
     @Test
     void a_table_scan_returns_the_correct_vip_target_and_proxy_of_each_flow() {

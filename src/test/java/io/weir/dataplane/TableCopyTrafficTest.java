@@ -124,7 +124,7 @@ class TableCopyTrafficTest extends TakeoverFixture {
             } else if (step == Step.EXPIRY) { // the new BPF programs run, but do not know these two flows yet
                 upload.sendToServer(DATA);
                 download.sendToClient(DATA);
-                connect(); // in full NAT, a new connection must not get a source port that is already in use
+                connect(); // in full NAT, this connection must not get the source port of either flow
             }
         } catch (Exception e) {
             throw new AssertionError("the traffic has failed after the step " + step, e);

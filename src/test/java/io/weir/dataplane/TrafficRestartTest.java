@@ -37,7 +37,7 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Connection connection = lab.new Connection(server, TrafficLab.VIP)) {
             try (first) {
-                // Force the restart to rebuild the Bloom filter of VIPs. Weir rebuilds the filter only if it matches
+                // Force the restart to rebuild the Bloom filter of VIPs. Weir rebuilds only a filter that matches
                 // every address, so briefly add a wildcard listener.
                 first.apply(new Write.PutService(wildcardKey, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(wildcardKey));

@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /**
  * Runs keepalived on one host, with one of Weir's example configurations. With three hosts, both VRRP backups use the
- * same example. The third host gets a much lower priority, so that the two do not take over at the same time.
+ * same example. The third host gets a much lower priority, so that the backups do not take over at the same time.
  */
 public final class Keepalived implements AutoCloseable {
 

@@ -54,7 +54,7 @@ class OneTargetRoutesTest {
     }
 
     @Test
-    void the_api_suggests_a_cli_command_when_asked_to_add_a_target_file() {
+    void the_api_refuses_to_add_a_target_file_and_suggests_a_cli_command() {
         assertThat(fixture.post(TARGETS_PATH + "file:new.txt", "").body()).contains("'weir reload'");
 
         fixture.operations.replace(ConfigFile.parse(

@@ -18,7 +18,7 @@ class FirstRequestLockTest {
     });
 
     @Test
-    void other_requests_wait_until_the_first_request_has_initialized_the_server() throws Exception {
+    void other_requests_wait_only_until_the_first_request_has_initialized_the_server() throws Exception {
         lock.doFilter(null, null, (_, _) -> {
             Thread thread = Thread.ofPlatform().daemon().start(secondRequest);
             Await.until("the second request waits", () -> thread.getState() == Thread.State.WAITING);

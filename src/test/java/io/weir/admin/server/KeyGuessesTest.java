@@ -55,7 +55,7 @@ class KeyGuessesTest {
     }
 
     @Test
-    void local_clients_are_throttled_instead_of_locked_out() {
+    void local_clients_that_guess_api_keys_are_throttled_instead_of_locked_out() {
         AtomicInteger delays = new AtomicInteger();
         KeyLockout throttled = new KeyLockout(delays::incrementAndGet);
         assertThat(throttled.checkThrottled("a-guess-more", keys)).isEqualTo(Access.ANYONE);

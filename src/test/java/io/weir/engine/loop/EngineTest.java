@@ -120,7 +120,7 @@ class EngineTest {
     }
 
     @Test
-    void a_reload_can_be_retried_later_if_table_space_runs_out() {
+    void a_reload_refused_for_lack_of_table_space_succeeds_after_the_retry_delay() {
         fixture.setLinks("eth0=2");
         for (int weight = 11; weight <= 13; weight++) {
             assertThat(fixture.apply(manyProxies(weight))).isCompleted();

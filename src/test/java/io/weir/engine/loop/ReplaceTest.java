@@ -170,7 +170,7 @@ class ReplaceTest {
     }
 
     @Test
-    void a_reload_cannot_add_an_interface_that_does_not_exist() {
+    void a_reload_accepts_a_missing_interface_only_if_that_interface_was_already_configured() {
         assertThat(replace("web: eth00 80 tcp -> 10.0.0.1:80").exceptionNow())
                 .hasMessageContaining("'web' cannot listen on eth00: there is no interface of this name");
         assertThat(fixture.dataplane.takeWrites()).isEmpty();
@@ -222,7 +222,7 @@ class ReplaceTest {
     }
 
     @Test
-    void a_reload_discards_only_the_state_of_removed_targets() {
+    void a_reload_discards_drains_and_health_overrides_only_for_removed_targets() {
         drain();
         fixture.dataplane.allowsEmptyGroups = true;
         fixture.submit(new Event.ForceHealth("dns", Endpoint.parse("10.0.0.3:53"), Optional.of(false)));
