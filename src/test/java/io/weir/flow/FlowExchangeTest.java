@@ -108,7 +108,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_checksum_mismatch_is_repaired_without_resending_all_flows() {
+    void a_checksum_mismatch_is_repaired_by_resending_only_the_affected_bucket() {
         nodes.openAndReplicate(node1, 5_000);
         long before = nodes.status(node1).peers().get(node2.id).sentBytes();
 

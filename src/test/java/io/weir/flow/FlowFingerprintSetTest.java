@@ -231,7 +231,7 @@ class FlowFingerprintSetTest {
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
             // Use Gaussian elimination to find a subset of flows whose fingerprints XOR to zero. The subset needs an
-            // even size, so that it can be split in half. Setting bit 0 in every fingerprint guarantees that.
+            // even size, to be split in half. "| 1" ensures that: an odd number of 1 bits cannot XOR to zero.
             long sum = FlowFingerprint.of(bucket.get(i), SECRET) | 1;
             BitSet subset = new BitSet();
             subset.set(i);

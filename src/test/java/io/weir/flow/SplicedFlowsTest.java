@@ -53,7 +53,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void a_peer_immediately_takes_over_the_sni_flows_of_a_dead_node() {
+    void an_sni_capable_peer_immediately_takes_over_the_sni_flows_of_a_dead_node() {
         IntStream.range(0, 50).forEach(number -> node1.openSpliced(number, number));
         nodes.run(SETTLE_TIME);
         nodes.kill(node1);

@@ -109,7 +109,7 @@ class ConsulTest {
     @Test
     void weir_finds_all_instances_if_consul_marks_its_udp_answer_as_truncated() {
         Consul consul = Consul.start(balancer, 8600, "enable_truncate = true");
-        // Forward queries to Consul. Its UDP answer is below 512 bytes, so dnsmasq does not set the TC flag itself.
+        // The TC flag must come from Consul. Consul's UDP answer is below 512 bytes, so dnsmasq does not set the flag.
         Dnsmasq.start(balancer, "--server=/consul/127.0.0.1#8600", "--edns-packet-max=512");
         addInstances(consul, 0, 5);
         startNode();

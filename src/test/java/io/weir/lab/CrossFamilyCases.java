@@ -336,7 +336,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void status_shows_a_100_percent_traffic_share_for_the_only_target() {
+    void status_shows_a_100_percent_share_for_a_single_target_that_serves_ipv4_and_ipv6() {
         assertThat(office.weir.runInProcess(PinnedNode::status).listeners())
                 .filteredOn(listener -> listener.address().endsWith(":" + TO_FAR))
                 .hasSize(4)

@@ -234,7 +234,7 @@ class FullNatChangeTest {
 
     @Test
     @Tag("slow")
-    void adding_a_source_address_ends_a_shortage_of_nat_ports() throws IOException {
+    void a_shortage_of_nat_ports_is_logged_and_ends_when_a_source_address_is_added() throws IOException {
         try (OfficeNetwork office = new OfficeNetwork(XdpMode.TC)) {
             Backend.start(office.near, "near", Site.SERVER_PORT);
             office.balancer.run("sysctl -qw net.ipv4.ip_local_port_range='1024 49151'");

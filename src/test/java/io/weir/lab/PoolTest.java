@@ -227,7 +227,7 @@ class PoolTest {
     /** Runs early to speed up the other tests: its last step replaces the huge deny list with a short one. */
     @Test
     @Order(2)
-    void a_deny_list_of_100000_prefixes_can_be_reloaded() throws IOException {
+    void a_deny_list_of_100000_prefixes_blocks_clients_and_can_be_reloaded() throws IOException {
         startServers(8010, 1);
         InetAddress otherClient = InetAddress.ofLiteral("192.0.2.11");
         assertDenied("192.0.2.11");

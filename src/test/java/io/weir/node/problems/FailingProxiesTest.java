@@ -49,7 +49,7 @@ class FailingProxiesTest {
         "nat, UNANSWERED, their route to the clients leads through Weir",
         "full-nat, REFUSED, their firewalls allow Weir's source address"
     })
-    void three_failed_connections_raise_an_alert_with_troubleshooting_advice(
+    void three_failed_connections_raise_an_alert_with_advice_for_the_nat_mode(
             String mode, Failure failure, String advice) {
         this.mode = mode;
         problemsAt(0);

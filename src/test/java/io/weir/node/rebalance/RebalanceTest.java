@@ -86,7 +86,7 @@ class RebalanceTest extends RebalanceFixture {
     }
 
     @Test
-    void a_rebalance_resets_the_idlest_connections_first_at_a_limited_rate() {
+    void a_rebalance_is_rate_limited_and_resets_the_longest_idle_connections_first() {
         // The limit is 10 resets per second, so expect 5 resets after 500 ms. Bursts are capped at 10 resets, so the
         // step at 20 s raises the total only to 15.
         openConnections(90, 0, 0);
