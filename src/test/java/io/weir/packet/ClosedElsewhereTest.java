@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ClosedElsewhereTest extends PacketNamespaceTest {
 
     @Test
-    void each_fin_or_rst_is_reported_to_peers_only_once() {
+    void each_change_of_the_fin_and_rst_flags_is_reported_to_peers_once() {
         runReplicating(Family.V4, script -> {
             script.handshake();
             script.sendRequest(script.tcp(CLIENT, VIP, RST));
@@ -145,7 +145,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
     }
 
     @Test
-    void a_local_flow_gets_keepalive_probes_only_on_request() {
+    void a_flow_opened_on_this_node_gets_keepalive_probes_only_if_user_space_requests_them() {
         runReplicating(Family.V4, script -> {
             script.handshake();
             assertThat(probesAfterIdle(script)).isZero();
@@ -206,12 +206,12 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
     }
 
     @Test
-    void a_peer_can_still_report_fins_after_this_node_takes_over_a_dsr_flow() {
+    void fins_reported_by_a_peer_are_recorded_after_this_node_takes_over_a_dsr_flow() {
         runReplicating(Family.V4, script -> {
             takeOverDsrFlow(script);
 
             // Weir compares flow ages to decide whether a peer's report is about the same connection. A difference of
-            // 60 s means another connection, so Weir ignores the FINs. A difference of 3 s is just replication delay.
+            // 60 s means another connection, so Weir ignores the FINs. A difference of 3 s may be replication delay.
             receivePeerReport(script, dsrFlow(script, PeerFlows.AGE.plusSeconds(60)), CLIENT_FIN | TARGET_FIN);
             assertFlow(script, State.ESTABLISHED, 0);
 

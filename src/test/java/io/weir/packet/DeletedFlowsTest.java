@@ -119,7 +119,7 @@ class DeletedFlowsTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_deleted_flow_eventually_stops_sending_rsts_to_the_target(Family family) {
+    void replies_on_a_deleted_flow_get_an_rst_only_for_a_limited_time(Family family) {
         run(family, script -> {
             script.handshake();
             delete(script);

@@ -114,7 +114,7 @@ class ExpiryTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_udp_client_returns_to_the_same_target_after_the_idle_timeout(Family family) {
+    void a_udp_client_gets_a_new_flow_to_the_same_target_after_the_idle_timeout(Family family) {
         run(family, script -> {
             script.configure(setup -> setup.withTotals().withEvents());
             script.establishUdp();

@@ -40,7 +40,7 @@ class HandshakeRaceTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void duplicate_handshake_packets_establish_only_one_flow(Family family) {
+    void duplicate_handshake_packets_establish_one_flow_and_are_counted_once(Family family) {
         System.out.println("handshake race: seed " + seed);
         withDataPath(Row.DEFAULT_CAPACITY, path -> {
             try (ExecutorService executor = Executors.newSingleThreadExecutor()) {

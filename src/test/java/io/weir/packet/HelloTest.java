@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class HelloTest extends HelloFloodCases {
 
     @Test
-    void a_client_hello_can_be_split_at_any_byte() {
+    void a_client_hello_can_be_split_at_any_byte_and_arrive_out_of_order() {
         runCases(1, random -> {
             for (byte[] hello : List.of(
                     ClientHello.ofLength(1800),

@@ -147,7 +147,7 @@ class IdleResetTest extends PacketNamespaceTest {
     }
 
     @Test
-    void resetting_an_idle_connection_makes_room_for_a_new_connection() {
+    void resetting_an_idle_connection_makes_room_under_the_connection_limit() {
         run(Family.V4, script -> {
             script.setPooling(resetOnIdle(TIMEOUT_SECONDS).withLimits(Map.of(TARGET, 1)));
             script.configure(setup -> Pooling.withRotation(setup, TARGET));
@@ -213,7 +213,7 @@ class IdleResetTest extends PacketNamespaceTest {
     }
 
     @Test
-    void manually_deleting_a_connection_on_a_peer_resets_the_connection_on_this_node() {
+    void a_manual_deletion_on_a_peer_resets_even_a_connection_that_is_active_on_this_node() {
         run(Family.V4, script -> {
             takeOver(script);
             deleteOnPeer(script, TIMEOUT_SECONDS / 2.0);

@@ -134,7 +134,7 @@ class ReplicaCommandsTest extends ReplicaTakeoverCases {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void the_newer_flow_wins_if_two_peers_report_conflicting_flows(Family family) {
+    void the_newer_flow_wins_if_two_peers_report_the_same_client_port(Family family) {
         runWithReplicas(family, Row.DEFAULT_CAPACITY, (script, replicas) -> {
             FlowRecord older = flow(script, CLIENT, VIP, OTHER_TARGET);
             FlowRecord newer = PeerFlows.withAge(flow(script, CLIENT, VIP, TARGET), Duration.ofSeconds(2));

@@ -82,7 +82,7 @@ abstract class ReplicaTakeoverCases extends ReplicasFixture {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_full_flow_table_prevents_a_handover_to_a_peer(Family family) {
+    void a_flow_is_not_handed_over_to_a_peer_if_the_table_has_no_room_for_its_replica(Family family) {
         runWithReplicas(family, Row.DEFAULT_CAPACITY, (script, replicas) -> {
             script.configure(setup -> setup.withBuckets(1));
             script.handshake();

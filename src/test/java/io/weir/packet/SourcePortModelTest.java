@@ -241,7 +241,7 @@ class SourcePortModelTest extends PacketNamespaceTest {
             }
         }
 
-        /** Replicates a flow from a peer. This must fail only if an established flow already uses the NAT port. */
+        /** Replicates a flow from a peer. Expects success unless an established flow already uses the NAT port. */
         void addReplica(Client client, int port) {
             boolean isTaken = portOwners.containsKey(port) && portOwners.get(port).stage == Stage.ESTABLISHED;
             assertThat(path.replicas()

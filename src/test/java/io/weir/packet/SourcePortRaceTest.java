@@ -66,7 +66,7 @@ class SourcePortRaceTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void concurrent_connections_never_share_a_nat_source_port(Family family) {
+    void concurrent_connections_never_share_a_nat_source_port_and_get_only_their_own_replies(Family family) {
         withDataPath(2 * ROUNDS, path -> {
             PacketScript script = new PacketScript(family, Hook.XDP, path);
             path.install(Setup.defaults().withBuckets(4096), FullNatRows.FULL_NAT.withPorts(PORTS));

@@ -37,7 +37,7 @@ class DatabaseChecksTest {
         checks.close();
     }
 
-    /** This matters for MySQL, which records a failed login whenever a client connects and does not log in. */
+    /** MySQL records a failed login whenever a client completes the TCP handshake and does not log in. */
     @Test
     void tcp_checks_and_reachability_tests_never_complete_the_tcp_handshake() throws IOException {
         try (ServerSocket server = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"))) {

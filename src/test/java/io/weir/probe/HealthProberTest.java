@@ -358,7 +358,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_single_failed_check_does_not_make_an_initially_healthy_target_unhealthy() {
+    void an_initially_healthy_target_stays_healthy_until_the_failure_threshold() {
         simulation.setResult(TARGET, failed(CheckError.CONNECTION_REFUSED));
         simulation.prober.setTargets(oneProbe(check(Type.TCP, 10_000, 500, 2, 3)), Set.of(), _ -> Status.HEALTHY);
 

@@ -127,7 +127,7 @@ class NameWatchTest {
     }
 
     @Test
-    void a_failed_dns_lookup_keeps_the_known_addresses() {
+    void a_failed_dns_lookup_is_counted_and_keeps_the_known_addresses() {
         NameWatch watch = startWatching("web", found("10.0.0.1"), NO_V6);
         assertThat(resolveAgain(watch, "web", TIMEOUT, TIMEOUT))
                 .isEqualTo("failed web [10.0.0.1] 1 no DNS server answered in time");

@@ -54,7 +54,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_target_failure_is_detected_in_time_despite_a_node_crash() {
+    void a_target_failure_is_detected_in_time_if_one_of_the_two_checking_nodes_dies() {
         Seed.runCases(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.randomTarget();

@@ -223,7 +223,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_failure_report_is_withdrawn_when_the_reporting_node_stops_checking_the_target() {
+    void a_failure_report_is_withdrawn_when_the_reporting_node_dies_or_stops_checking_the_target() {
         Seed.runCases(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             ProxyTarget target = FactEnvironment.TARGETS.getLast();

@@ -18,7 +18,7 @@ class FailureLogTest {
     private final FailureLog log = new FailureLog(source);
 
     @Test
-    void frequent_failures_do_not_push_rare_failures_out_of_the_log() {
+    void a_flood_of_one_kind_of_failure_does_not_push_other_kinds_out_of_the_log() {
         source.add(Failure.REFUSED, 1, Instant.EPOCH);
         IntStream.rangeClosed(2, 5000).forEach(port -> source.add(Failure.DENIED, port, Instant.ofEpochMilli(port)));
 

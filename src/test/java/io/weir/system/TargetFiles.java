@@ -81,7 +81,7 @@ record TargetFiles(Site site) {
      * Runs {@code event} while the target files are missing. The nodes must keep the last target list that they read,
      * even across a restart.
      *
-     * <p>This method first removes one server from the files, so that the last list differs from the initial list. It
+     * <p>This method first removes one server from the files, to expose a node that reverts to its initial list. It
      * skips that step for services with a backup server, because the removal could activate the backup.
      */
     void runWithFilesMissing(Runnable event) {

@@ -64,8 +64,8 @@ final class FlowSetupModel {
                 && !packet.isLaterFragment
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payloadLength(packet) != 0) {
-            // A target never sends data before its SYN-ACK. So this data must belong to a separate connection that
-            // bypasses Weir. (The BPF code treats empty ACKs the same way.)
+            // A target never sends data before its SYN-ACK. So this data must belong to a separate connection, which
+            // the client opened directly to the target. (The BPF code treats empty ACKs the same way.)
             halfOpen.hasDirectConnection = true;
             return null;
         }
