@@ -14,7 +14,7 @@ import io.weir.stats.diagnosis.ExplainQuery;
 import io.weir.stats.diagnosis.Explanation;
 import io.weir.stats.diagnosis.Frame;
 import io.weir.stats.diagnosis.Inspection;
-import io.weir.stats.diagnosis.TracedPacket;
+import io.weir.stats.diagnosis.Inspection.TracedPacket;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;

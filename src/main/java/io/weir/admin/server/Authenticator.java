@@ -1,16 +1,20 @@
 package io.weir.admin.server;
 
+import io.javalin.http.Context;
 import io.weir.admin.RefusedCalls;
 import io.weir.admin.RefusedCalls.Reason;
 import io.weir.admin.routes.Route.Access;
 import io.weir.model.AdminApi;
 import io.weir.model.IpAddress;
 import io.weir.model.WebOrigin;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 
 /**
  * Decides who may call the API, and blocks cross-origin and DNS rebinding requests from untrusted web pages.
@@ -151,6 +155,30 @@ final class Authenticator {
             return host == null ? "" : host.replaceAll("[\\[\\]]", "").toLowerCase(Locale.ROOT);
         } catch (IllegalArgumentException malformed) {
             return "";
+        }
+    }
+
+    /** The sender of a request. The address comes from the socket, because anyone can forge X-Forwarded-For. */
+    record Caller(IpAddress address, Function<String, Optional<String>> headers) {
+
+        static Caller of(Context context) {
+            InetSocketAddress peer = (InetSocketAddress) ServletContextRequest.getServletContextRequest(context.req())
+                    .getConnectionMetaData()
+                    .getConnection()
+                    .getEndPoint()
+                    .getRemoteSocketAddress();
+            return new Caller(IpAddress.of(peer.getAddress()), name -> Optional.ofNullable(context.header(name)));
+        }
+
+        Optional<String> header(String name) {
+            return headers.apply(name);
+        }
+
+        Optional<String> key() {
+            return header("X-API-Key")
+                    .or(() -> header("Authorization")
+                            .filter(value -> value.regionMatches(true, 0, "Bearer ", 0, 7))
+                            .map(value -> value.substring(7).strip()));
         }
     }
 }

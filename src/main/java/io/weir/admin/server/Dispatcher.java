@@ -11,6 +11,7 @@ import io.weir.admin.routes.RequestMemoryLimits;
 import io.weir.admin.routes.Route;
 import io.weir.admin.routes.Route.Access;
 import io.weir.admin.routes.RouteTable;
+import io.weir.admin.server.Authenticator.Caller;
 import io.weir.cluster.revision.Author;
 import java.io.IOException;
 import java.util.Optional;

@@ -1,5 +1,6 @@
 package io.weir.cluster.link;
 
+import io.weir.cluster.link.KeyExchange.SessionKeys;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.security.MessageDigest;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -79,5 +80,27 @@ record KeyExchange(
         byte[] tag = Hello.readFully(in, ClusterKey.TAG_BYTES).array();
         LinkRefusal.WRONG_KEY.throwIf(!MessageDigest.isEqual(tag, clusterKey.tag(purpose, transcript.hash())));
         transcript.add(tag);
+    }
+
+    /** The ciphers of a {@link Session}, one for each sender. Both are empty without encryption. */
+    record SessionKeys(Optional<SessionCipher> client, Optional<SessionCipher> server, boolean forwardSecret) {
+
+        private static final byte[] CLIENT_LABEL = ClusterKey.ascii("weir link by caller");
+        private static final byte[] SERVER_LABEL = ClusterKey.ascii("weir link by called");
+        private static final byte[] NO_SECRET = new byte[0];
+
+        static SessionKeys of(Optional<ClusterKey> key, Transcript transcript) {
+            return key.map(shared -> derive(shared, NO_SECRET, transcript))
+                    .orElseGet(() -> new SessionKeys(Optional.empty(), Optional.empty(), false));
+        }
+
+        /** @param secret the result of the X25519 key exchange; empty for a session without forward secrecy */
+        static SessionKeys derive(ClusterKey key, byte[] secret, Transcript transcript) {
+            byte[] salt = transcript.hash();
+            return new SessionKeys(
+                    Optional.of(new SessionCipher(key.derive(secret, salt, CLIENT_LABEL))),
+                    Optional.of(new SessionCipher(key.derive(secret, salt, SERVER_LABEL))),
+                    secret.length > 0);
+        }
     }
 }

@@ -21,7 +21,7 @@ import io.weir.stats.Reason;
 import io.weir.stats.Reason.Verdict;
 import io.weir.stats.diagnosis.Frame;
 import io.weir.stats.diagnosis.Inspection;
-import io.weir.stats.diagnosis.TracedPacket;
+import io.weir.stats.diagnosis.Inspection.TracedPacket;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;

@@ -15,6 +15,8 @@ import io.weir.engine.image.MapLimits;
 import io.weir.engine.image.ServiceOptions;
 import io.weir.engine.image.SharedMap;
 import io.weir.engine.plan.Ids.GroupKind;
+import io.weir.engine.plan.ProxyPart.GroupPart;
+import io.weir.engine.plan.ProxyPart.RoutePart;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;

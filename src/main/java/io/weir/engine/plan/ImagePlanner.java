@@ -8,6 +8,7 @@ import io.weir.engine.image.Image.Match;
 import io.weir.engine.image.Image.Parameters;
 import io.weir.engine.image.Image.ServiceKey;
 import io.weir.engine.plan.Ids.GroupKind;
+import io.weir.engine.plan.ProxyPart.RoutePart;
 import io.weir.model.Endpoint;
 import io.weir.model.HashSeed;
 import io.weir.model.HashSeed.HashKey;

@@ -14,6 +14,8 @@ import io.weir.engine.image.Image.ServiceKey;
 import io.weir.engine.image.Image.Slice;
 import io.weir.engine.image.Image.SniKey;
 import io.weir.engine.plan.Ids.GroupKind;
+import io.weir.engine.plan.ProxyPart.GroupPart;
+import io.weir.engine.plan.ProxyPart.RoutePart;
 import io.weir.model.Alignment;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;

@@ -6,6 +6,7 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.linux.NativeFunction;
+import io.weir.linux.bpf.BpfLink.LinkInfo;
 import io.weir.linux.bpf.BpfProgram.ProgramInfo;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -7,7 +7,7 @@ import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Target;
-import io.weir.probe.ServiceAnswer.Service;
+import io.weir.probe.NameResolver.ServiceAnswer.Service;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;

@@ -3,7 +3,9 @@ package io.weir.stats.diagnosis;
 
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
+import io.weir.model.Flow;
 import io.weir.model.IpAddress;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -32,4 +34,23 @@ public interface Inspection {
         @Override
         void close();
     }
+
+    /**
+     * A packet that has passed through the data path.
+     *
+     * @param hook {@code xdp}, {@code tc} or {@code egress}
+     * @param verdict the verdict, named as in the counters
+     * @param out the outgoing frame; empty if the packet was dropped
+     */
+    record TracedPacket(
+            Instant time,
+            String hook,
+            String interfaceName,
+            Optional<String> proxy,
+            Flow.Peer client,
+            Optional<Flow.Peer> target,
+            String verdict,
+            Optional<String> reason,
+            Frame in,
+            Optional<Frame> out) {}
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.weir.admin.HttpError;
 import io.weir.admin.RefusedCalls;
 import io.weir.admin.routes.Route.Access;
+import io.weir.admin.server.Authenticator.Caller;
 import io.weir.model.AdminApi;
 import io.weir.model.IpAddress;
 import java.util.HashMap;

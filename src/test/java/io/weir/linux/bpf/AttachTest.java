@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.weir.linux.NetworkNamespace;
+import io.weir.linux.bpf.BpfLink.LinkInfo;
 import io.weir.linux.net.NetworkChanges;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.testing.Clang;

@@ -7,7 +7,7 @@ import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Listing;
 import io.weir.lab.Await;
 import io.weir.model.Outage;
-import io.weir.probe.ServiceAnswer;
+import io.weir.probe.NameResolver.ServiceAnswer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
