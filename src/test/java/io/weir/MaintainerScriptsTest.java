@@ -120,8 +120,8 @@ class MaintainerScriptsTest {
      */
     @ParameterizedTest
     @CsvSource({"false, false", "true, true"})
-    void postinst_does_not_replace_a_live_data_path_with_an_empty_configuration(
-            String hasProxies, boolean expectsStart) throws Exception {
+    void postinst_does_not_replace_a_live_data_path_with_an_empty_configuration(String hasProxies, boolean expectsStart)
+            throws Exception {
         Files.createFile(root.resolve("sys/fs/bpf/weir/links/tc-ingress@eth0"));
         stubCommand("weir", "[ $2 != --has-proxies ] || echo $HAS_PROXIES\n");
         assertThat(run("postinst", Map.of("STATE", "inactive", "HAS_PROXIES", hasProxies), "configure"))

@@ -19,10 +19,10 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
     }
 
     public BgpStatus withTrouble(Optional<String> error) {
-return new BgpStatus(vips, sessions, error);
-}
+        return new BgpStatus(vips, sessions, error);
+    }
 
-/** Returns the BGP routes to the source NAT addresses. */
+    /** Returns the BGP routes to the source NAT addresses. */
     public List<Source> sources() {
         return AnnotatedList.note(vips, List.of());
     }

@@ -9,10 +9,10 @@ public final class Heap {
     public static final long LIMIT = Runtime.getRuntime().maxMemory();
 
     /** At up to 90 bytes per value, a parsed document of this size fits in a quarter of the heap. */
-private static final long VALUES_THAT_FIT = LIMIT / 384;
+    private static final long VALUES_THAT_FIT = LIMIT / 384;
 
-/** The maximum number of values in an EDN or JSON document. */
-public static final int MAX_VALUES = (int) Math.min(1_000_000, VALUES_THAT_FIT);
+    /** The maximum number of values in an EDN or JSON document. */
+    public static final int MAX_VALUES = (int) Math.min(1_000_000, VALUES_THAT_FIT);
 
     public static final String ADVICE = "the heap is limited to " + (LIMIT >> 20)
             + " MiB: give the host or the service more memory, or set -Xmx in JAVA_TOOL_OPTIONS";

@@ -70,7 +70,7 @@ public final class Daemon implements Configurations, AutoCloseable {
         Settings settings = request.desired().settings();
         this.node = node;
 
-// 7. Create the components of the daemon. Steps 1 to 6 are in the constructor of Node.
+        // 7. Create the components of the daemon. Steps 1 to 6 are in the constructor of Node.
         this.readiness = new VipReadiness(node, settings.pinPath());
         this.rebalancer = new Rebalancer(
                 new Rebalancer.NodeParts(node.engine, node.dataplane, node.dataplane.loads(), node.counts, this::role));
@@ -94,16 +94,17 @@ public final class Daemon implements Configurations, AutoCloseable {
         this.requests = new ReloadRequests(this::reload);
         this.watch = request.file().filter(_ -> request.watch()).map(file -> new ConfigWatch(file, this::onFileChange));
         source.ifPresent(_ -> reload.unsaved().setBaseline(request.desired()));
-        
-// 8. Start the admin API and the metrics server.
-try { servers.start(settings.control());
+
+        // 8. Start the admin API and the metrics server.
+        try {
+            servers.start(settings.control());
         } catch (RuntimeException e) {
             node.undoStart();
             throw e;
         }
-        
-// 9. Report readiness to keepalived, record the running configuration, and watch its file.
-readiness.start();
+
+        // 9. Report readiness to keepalived, record the running configuration, and watch its file.
+        readiness.start();
         HeapWatch.start(scheduler);
         record.recordConfiguration(configuration().orElseThrow());
         record.recordNodeFile(request.desired());

@@ -69,29 +69,29 @@ abstract class DashboardActionCases {
     }
 
     @Test
-void a_failed_change_is_shown_even_if_the_user_presses_escape_during_the_request() {
-page.open();
-openWeightDialog(row("10.0.0.2"));
-browser.run("""
+    void a_failed_change_is_shown_even_if_the_user_presses_escape_during_the_request() {
+        page.open();
+        openWeightDialog(row("10.0.0.2"));
+        browser.run("""
                 const realFetch = window.fetch;
                 window.fetch = (url, options) => options?.method === 'PUT'
                     ? new Promise((_, reject) => window.failRequest = reject) : realFetch(url, options);
                 document.querySelector('#confirm').addEventListener('close', () => window.wasClosed = true);
                 """);
-browser.type("#confirm-weight", "5" + ENTER);
-browser.await("the request is pending", "!!window.failRequest");
+        browser.type("#confirm-weight", "5" + ENTER);
+        browser.await("the request is pending", "!!window.failRequest");
 
-browser.press(DashboardPage.ESCAPE);
-browser.await("the browser has handled the key", "window.wasClosed");
-browser.run("window.failRequest(new TypeError('connection lost'))");
+        browser.press(DashboardPage.ESCAPE);
+        browser.await("the browser has handled the key", "window.wasClosed");
+        browser.run("window.failRequest(new TypeError('connection lost'))");
 
-browser.await("the error is visible", "document.querySelector('#confirm[open] #confirm-error:not(:empty)')");
-assertThat(browser.text("#confirm")).contains("10.0.0.2", "Check whether the change was applied");
-browser.click("#confirm-no");
-browser.await("the dialog is closed", "!document.querySelector('#confirm').open");
-}
+        browser.await("the error is visible", "document.querySelector('#confirm[open] #confirm-error:not(:empty)')");
+        assertThat(browser.text("#confirm")).contains("10.0.0.2", "Check whether the change was applied");
+        browser.click("#confirm-no");
+        browser.await("the dialog is closed", "!document.querySelector('#confirm').open");
+    }
 
-private void setWeight(String row, String weight) {
+    private void setWeight(String row, String weight) {
         openWeightDialog(row);
         submitWeight(weight);
     }

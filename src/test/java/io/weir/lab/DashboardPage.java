@@ -16,7 +16,7 @@ final class DashboardPage {
 
     static final String ENTER = "\uE007";
     static final String ESCAPE = "\uE00C";
-static final String TAB = "\uE004";
+    static final String TAB = "\uE004";
 
     private final Browser browser;
     private AdminFixture fixture = new AdminFixture();

@@ -1,6 +1,5 @@
 package io.weir.cli.commands;
 
-import io.weir.api.ClusterStatus;
 import static io.weir.cli.CommandFailure.refuseIf;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -9,6 +8,7 @@ import io.weir.admin.routes.RevisionRoutes.InvitationView;
 import io.weir.admin.views.ClusterViews.ClusterNodeView;
 import io.weir.admin.views.ClusterViews.ClusterView;
 import io.weir.admin.views.ClusterViews.FlowsView;
+import io.weir.api.ClusterStatus;
 import io.weir.cli.ControlCharacters;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;

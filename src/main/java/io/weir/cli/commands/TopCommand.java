@@ -55,7 +55,8 @@ final class TopCommand extends NodeCommand {
     void run() {
         refuseIf(
                 !(interval >= MIN_INTERVAL_SECONDS && interval <= MAX_INTERVAL_SECONDS),
-                "--interval must be from %s to %s seconds, not %s".formatted(MIN_INTERVAL_SECONDS, MAX_INTERVAL_SECONDS, interval));
+                "--interval must be from %s to %s seconds, not %s"
+                        .formatted(MIN_INTERVAL_SECONDS, MAX_INTERVAL_SECONDS, interval));
         refuseIf(pages != null && pages < 1, "-n must be at least 1, not " + pages);
         order = parseEnum("--sort", sort, TopRow.Order.values());
 

@@ -1,6 +1,5 @@
 package io.weir.cli.render;
 
-import io.weir.api.ClusterStatus;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -13,6 +12,7 @@ import io.weir.admin.views.PoolViews.PoolTargetView;
 import io.weir.admin.views.PoolViews.PoolView;
 import io.weir.admin.views.TargetViews.CircuitView;
 import io.weir.admin.views.TargetViews.DrainView;
+import io.weir.api.ClusterStatus;
 import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;

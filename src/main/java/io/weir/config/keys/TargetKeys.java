@@ -180,7 +180,9 @@ public final class TargetKeys {
         if (keys.has("port")) {
             return port;
         }
-        return listenerPorts.isEmpty() ? keys.refuse("port", "is missing; ports are 1-" + PortRange.MAX_PORT) : Optional.of(0);
+        return listenerPorts.isEmpty()
+                ? keys.refuse("port", "is missing; ports are 1-" + PortRange.MAX_PORT)
+                : Optional.of(0);
     }
 
     /**

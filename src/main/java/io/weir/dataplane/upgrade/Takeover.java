@@ -309,19 +309,19 @@ public final class Takeover implements AutoCloseable {
         try (SettingsTable settings = new SettingsTable(source.map(MapShape.SETTINGS))) {
             int highWatermark = settings.highWatermark();
             settings.writeHighWatermark(0);
-try {
-            Counters.Expiry before = counters.expiry();
-            long deadlineNanos = System.nanoTime() + EVICTION_TIMEOUT_NANOS;
-            Counters.Expiry latest = before;
-            while (latest.flows() > limit
-                    && latest.rounds() - before.rounds() < 2
-                    && System.nanoTime() < deadlineNanos) {
-                LockSupport.parkNanos(EVICTION_PAUSE_NANOS);
-                latest = counters.expiry();
+            try {
+                Counters.Expiry before = counters.expiry();
+                long deadlineNanos = System.nanoTime() + EVICTION_TIMEOUT_NANOS;
+                Counters.Expiry latest = before;
+                while (latest.flows() > limit
+                        && latest.rounds() - before.rounds() < 2
+                        && System.nanoTime() < deadlineNanos) {
+                    LockSupport.parkNanos(EVICTION_PAUSE_NANOS);
+                    latest = counters.expiry();
+                }
+            } finally {
+                settings.writeHighWatermark(highWatermark);
             }
-} finally {
-settings.writeHighWatermark(highWatermark);
-}
         }
     }
 

@@ -59,8 +59,7 @@ public final class Announcer {
             update(routes.orElseThrow());
         } catch (RuntimeException e) {
             String problem = "cannot pass the VIPs to BIRD, trying again: " + e.getMessage();
-            status =
-                    status.withTrouble(Optional.of(problem));
+            status = status.withTrouble(Optional.of(problem));
         }
     }
 

@@ -20,7 +20,7 @@ final class OrphanWait {
     private final Supplier<Optional<String>> query;
     private CompletableFuture<Optional<String>> pendingQuery = CompletableFuture.completedFuture(NOT_QUERIED);
     private Optional<String> lastResult = NOT_QUERIED;
- private long delayMillis;
+    private long delayMillis;
 
     /** @param query asks the peers, and returns a reason to delay startup, if any. It may block for seconds */
     OrphanWait(Supplier<Optional<String>> query) {
@@ -31,8 +31,9 @@ final class OrphanWait {
     Optional<String> blocker() {
         if (pendingQuery.isDone() && pendingQuery.join().isPresent()) {
             lastResult = pendingQuery.join();
-            Executor delayed = CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS, Thread.ofVirtual()::start);
- delayMillis = RETRY_MILLIS;
+            Executor delayed =
+                    CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS, Thread.ofVirtual()::start);
+            delayMillis = RETRY_MILLIS;
             pendingQuery = CompletableFuture.supplyAsync(query, delayed)
                     .exceptionally(e -> Optional.of("cannot query the peers: " + e));
         }
