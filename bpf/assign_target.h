@@ -2,9 +2,8 @@
 /*
  * Assigns a target to a new flow. Normally this is the target that the balancing algorithm selects.
  *
- * The exception is a client that has the same IP address as the selected target. In plain NAT mode, the target would
- * reply to its own address, so the replies would never pass through Weir. Such a client gets another target, unless
- * hairpin NAT is enabled.
+ * A host can be both a client and a target. Without source NAT (full NAT or hairpin NAT), such a host cannot serve its
+ * own connection: it would send the replies straight to itself, bypassing Weir. Weir then picks another target.
  */
 #ifndef WEIR_ASSIGN_TARGET_H
 #define WEIR_ASSIGN_TARGET_H

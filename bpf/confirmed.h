@@ -27,13 +27,14 @@ static __always_inline enum flow_state confirmed_change(const struct scratch *sc
 	return flow_change(scratch->id, scratch->word, event, added);
 }
 
-/* Whether XDP must leave a packet to TC, because it may change the flow's state and its VLAN tag may be hidden. */
+/*
+ * Whether XDP must pass this packet to TC, so that TC can identify its VLAN interface.
+ *
+ * Before a packet may change a flow's state, Weir checks its incoming interface. Some NICs hide the VLAN tag
+ * from XDP, which then mistakes eth0.100 for eth0. TC always sees the tag.
+ */
 static __always_inline bool must_defer_for_vlan(const struct scratch *scratch)
 {
-	/*
-	 * Weir checks a packet's incoming interface before it changes a flow's state. Without the VLAN tag, XDP cannot
-	 * tell eth0.100 from eth0.
-	 */
 	return (state_of(scratch->word) != FLOW_ESTABLISHED || scratch->packet.tcp_flags & TCP_SYN_FIN_RST) &&
 	       hook_may_miss_vlan(&scratch->packet);
 }
@@ -44,30 +45,27 @@ static __always_inline void wake_if_silent(const struct scratch *scratch, const 
 		confirmed_change(scratch, ON_ACTIVE, 0);
 }
 
-/*
- * Records that a flow is active. A packet that arrives at least one second after an RST also clears the flow's
- * FLOW_RESET flag.
- */
+/* Records that a flow is still in use, so that the flow does not time out. */
 static __always_inline void track_data(const struct scratch *scratch, struct flow *flow,
 				       const struct settings *settings)
 {
 	if (flow->flags & FLOW_PROMOTED) {
 		/*
-		 * This is the first packet since we took the flow over from a peer. Update the timestamp first, because
-		 * clearing FLOW_PROMOTED allows Weir to reset the flow if it looks idle.
+		 * Refresh the timestamp first, so that a flow taken over from a peer is not reset as idle.
+		 * FLOW_PROMOTED has protected the flow from that so far, but ON_FIRST_PACKET clears the flag.
 		 */
 		flow->seen = jiffies();
 		confirmed_change(scratch, ON_FIRST_PACKET, 0);
 	}
 	if (elapsed(flow->seen, jiffies()) < settings->hz)
 		return;
-	/* If packets still arrive after an RST, either the RST was forged or a new connection has begun. */
+	/* Forget an RST if traffic continues a second later: the RST was forged, or the client has reconnected. */
 	if (flow->flags & FLOW_RESET)
 		confirmed_change(scratch, ON_DATA_AFTER_RST, 0);
 	flow->seen = jiffies();
 }
 
-/* Updates a flow for a FIN or an RST. A target's RST within the flow's first second is counted in early_resets. */
+/* Updates a flow for a FIN or an RST. */
 static __always_inline void track_close(hook_context *context, const struct scratch *scratch, struct flow *flow,
 					enum direction direction, const struct settings *settings)
 {
@@ -83,6 +81,7 @@ static __always_inline void track_close(hook_context *context, const struct scra
 	if (confirmed_change(scratch, closing.event, closing.flags) != FLOW_ESTABLISHED ||
 	    closing.event != ON_TARGET_RST || elapsed(flow->created, jiffies()) > settings->hz)
 		return;
+	/* The target accepted the connection, but reset it within a second. */
 	count_flow_handshake(flow, HANDSHAKE_THEN_RESET);
 }
 
@@ -110,15 +109,14 @@ __noinline enum step track_close_after_race(hook_context *context, struct scratc
 	return STEP_TRANSLATE;
 }
 
-/* Whether to select a target again when a client reconnects after an RST. */
+/*
+ * Whether a client that reconnects after an RST must go through target selection again. Retries, round robin and
+ * connection limits work only through target selection, so keeping the old target would bypass them.
+ */
 static __always_inline bool needs_new_selection(const struct flow *flow, const struct service *service)
 {
 	const struct settings *settings = settings_find();
 
-	/*
-	 * Reusing the client's previous target would bypass features such as retries, round robin and connection
-	 * limits.
-	 */
 	return flow->flags & FLOW_RESET && service && (service->retries || is_pooled(service, settings));
 }
 
@@ -149,7 +147,7 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	/* Weir's own SYN proxy has retransmitted this SYN to the target, so skip the checks for a new connection. */
+	/* This SYN is a retransmission by Weir's own SYN proxy, and does not start a new connection. */
 	if (hook_made_syn())
 		return STEP_TRANSLATE;
 	service = listener_find(&scratch->packet);
@@ -167,10 +165,8 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 }
 
 /*
- * A client that reconnects from the same port can briefly have two flows, old and new. Returns true if the packet
- * belongs to the new flow.
- *
- * The old flow ends only if the new handshake completes.
+ * Whether a client's packet belongs to a newer connection than the flow that it matched. This happens when the client
+ * reconnects from the same port: the old and the new flow then coexist until the new handshake completes.
  */
 __noinline bool yield_to_newer_flow(hook_context *context, struct scratch *scratch)
 {
@@ -206,9 +202,9 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * In direct server return, this host can be both a load balancer and a backend. Returns true if a peer has already
- * balanced the packet to this backend. The caller must then ignore the local flow record, or the packet would be
- * balanced twice.
+ * Prevents a packet from being load-balanced twice. With direct server return, this host can be both a load balancer
+ * and a backend. Returns true if another load balancer has already chosen this host as the packet's backend. The caller
+ * must then deliver the packet locally.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -217,12 +213,10 @@ static __always_inline bool yields_to_own_server(hook_context *context, struct s
 	if (!mode_keeps_addresses(scratch->rewrite.mode) || (!opens && scratch->rewrite.hop.interface != HOP_STACK) ||
 	    !is_for_own_server(context, &scratch->packet))
 		return false;
-	/*
-	 * A peer now forwards this client's packets. If the packet is a SYN, our flow is obsolete, so end it. Otherwise
-	 * keep the flow: the peer can take it over once it is idle here.
-	 */
+	/* A SYN starts a new connection through the other load balancer, so our old flow is obsolete. */
 	if (opens)
 		confirmed_change(scratch, ON_END, 0);
+	/* An ongoing connection keeps its flow. The other load balancer can take the flow over once it is idle here. */
 	return true;
 }
 
@@ -263,10 +257,8 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 }
 
 /*
- * Whether the client has reconnected from the same port, and this reply belongs to the new connection.
- *
- * The new SYN may be forged, so it must not affect the old connection's data. While the target keeps the old connection
- * open, Weir therefore assigns only SYN-ACKs and RSTs to the new connection.
+ * Whether a target's reply belongs to a newer connection than "flow". This happens when the client reconnects from the
+ * same port.
  */
 static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch, const struct flow *flow)
 {
@@ -274,6 +266,10 @@ static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch,
 	const __u8 flags = flags_of(scratch->word);
 	const struct flow *newer;
 
+	/*
+	 * A forged SYN must not divert a live connection's data to a new flow. So until the target closes the old
+	 * connection, the new flow gets only the normal answers to a SYN: a SYN-ACK or an RST.
+	 */
 	if ((is_established && !(flags & FLOW_REOPENING)) ||
 	    !(flags & FLOW_CLOSED_BY_TARGET || scratch->packet.tcp_flags & (TCP_SYN | TCP_RST)))
 		return false;
@@ -290,8 +286,8 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 	if (!(scratch->packet.tcp_flags & TCP_ACK))
 		return STEP_TRANSLATE;
 	/*
-	 * The client may have reconnected to the target's own address, bypassing the VIP. If so, end the old flow, so
-	 * that the replies are not translated.
+	 * A client may reuse its port to connect straight to the target, without the VIP. The target's replies then
+	 * match the client's old flow, and would wrongly get the VIP as their source. End the old flow to prevent that.
 	 */
 	if (is_direct_reply(context, &scratch->packet)) {
 		confirmed_change(scratch, ON_END, 0);
@@ -303,10 +299,7 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 	return STEP_TRANSLATE;
 }
 
-/*
- * Checks a target's reply on a flow that uses the PROXY protocol. A second SYN-ACK may start a new connection, in which
- * the client could forge the PROXY header. So drop the SYN-ACK and block the client; see mode/proxy_guard.h.
- */
+/* Checks a target's reply for signs that the client could forge a PROXY header; see mode/proxy_guard.h. */
 __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 {
 	struct flow *flow = scratch ? flow_at(scratch->id) : NULL;
@@ -320,18 +313,22 @@ __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 			return refuse(scratch, REASON_HEADER_PENDING);
 		if (is_direct_reply(context, packet))
 			return STEP_TRACK_CONFIRMED_REPLY;
+		/*
+		 * A second SYN-ACK may mean that the target has opened a new connection. Weir sends only one PROXY
+		 * header per flow, so the client could now forge one. Set FLOW_RESET to block the client.
+		 */
 		flow->seen = jiffies();
 		confirmed_change(scratch, ON_CLOSE, FLOW_RESET);
 		return refuse(scratch, REASON_HEADER_PENDING);
 	}
-	/*
-	 * FLOW_RESET blocks the client, but the cause may have been a harmless duplicate SYN-ACK. So keep tracking the
-	 * target's replies. If the connection is alive, track_data() will clear the flag.
-	 */
 	if (!(flow->flags & FLOW_RESET) || packet->tcp_flags & TCP_RST)
 		return STEP_TRACK_CONFIRMED_REPLY;
 	if (flow->flags & FLOW_CLOSED_BY_TARGET)
 		return refuse(scratch, REASON_HEADER_PENDING);
+	/*
+	 * The client is blocked (FLOW_RESET), but perhaps only because of a harmless duplicate SYN-ACK. A real reply
+	 * from the target shows that the connection is alive, so let track_data() unblock the client.
+	 */
 	return is_from_target(context, packet, flow->target) ? STEP_TRACK_CONFIRMED_REPLY : STEP_TRANSLATE;
 }
 

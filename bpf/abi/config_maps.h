@@ -196,10 +196,10 @@ struct {
 } settings SEC(".maps");
 
 /*
- * Gives direct access to the settings, without a map lookup. The loader uses the map "settings" as the .bss section, so
- * this variable is that map's value.
+ * Lets BPF programs read the settings without a map lookup. BPF keeps global variables in a map (.bss), and Weir's
+ * loader substitutes the map "settings" for that map.
  *
- * Do not add other global variables, because the map has no room for them.
+ * Do not add other global variables: this one fills the whole map.
  */
 struct settings settings_value;
 

@@ -55,8 +55,9 @@ struct failure {
 WEIR_ASSERT_SIZE(struct failure, 80);
 
 /*
- * Remembers a failed connection, so that its failure is counted only once. flow/late_replica.h reuses this struct to
- * remember when this node first saw an unknown connection.
+ * A connection's hash and a timestamp. The struct has two uses:
+ * - It marks a failed connection, so that the failure is counted only once.
+ * - It times how long an unknown connection has waited for a peer to replicate its flow (flow/late_replica.h).
  */
 struct failure_mark {
 	__u32 hash;
@@ -130,8 +131,10 @@ struct tracing {
 	struct trace trace;
 	__u32 is_active;
 	/*
-	 * The packet counters before this packet was handled. Comparing them with their new values shows what happened
-	 * to the packet. "| 1" makes the length odd, so that the struct ends on an 8-byte boundary.
+	 * A snapshot of the counters for each enum reason, taken before the traced packet is handled. A counter that
+	 * changes afterwards shows what happened to the packet.
+	 *
+	 * "| 1" only pads the struct to a multiple of 8 bytes.
 	 */
 	__u32 verdicts[REASON_COUNT | 1];
 };

@@ -49,10 +49,10 @@ enum flow_flag {
 	FLOW_DELETED = 8,	    /* Weir has ended the flow, for example at an operator's request */
 	FLOW_CLOSED_BY_TARGET = 16, /* the target has finished closing: it sent an RST, or its FIN and final ACK */
 	/*
-	 * Set when this node takes a flow over from a peer, and cleared by the flow's next packet. Until then, the
-	 * traffic may still go through the peer, so the flow must not be reset for being idle.
+	 * Protects a flow from :on-idle :reset just after this node has taken the flow over from a peer. The flow may
+	 * only look idle, because its packets may still go through the peer. The first packet here clears the flag.
 	 *
-	 * In EVENT_OPENED, the flag means that the connection is not new.
+	 * In an EVENT_OPENED event, this flag marks a takeover, as opposed to a new connection.
 	 */
 	FLOW_PROMOTED = 32,
 	/*
@@ -151,7 +151,7 @@ struct flow {
 	};
 	__u8 proxy[3];	  /* the proxy's ID, low byte first */
 	union {
-		/* For a replica of a peer's flow (FLOW_SHADOWED), the peer's index in the map "shadow_owners". */
+		/* The peer that owns this flow, as an index in the map "shadow_owners". Valid in FLOW_SHADOWED. */
 		__u8 owner;
 		/* TCP keepalive state; see flow/probe.h. */
 		__u8 probes;
@@ -166,8 +166,10 @@ struct flow {
 	};
 	union {
 		/*
-		 * Packet and byte counters; see flow/totals.h. During the handshake, the PROXY protocol borrows the
-		 * upper 32 bits for the client's sequence number.
+		 * The flow's packet and byte counters, packed into one word; see flow/totals.h.
+		 *
+		 * The PROXY protocol uses the upper 32 bits as temporary storage during the handshake; see
+		 * first_sequence().
 		 */
 		__u64 recent_totals;
 		/* In FLOW_SYN_SENT, the time of the client's SYN in microseconds, or 0 if it was not measured. */
@@ -177,16 +179,19 @@ struct flow {
 	};
 	__be16 source_port; /* MODE_FULL_NAT: the port that replaces client_port; 0 in other modes */
 	/*
-	 * Selects the NAT source address. The value depends on the mode:
-	 * - full NAT: an index in the map "sources", or SOURCE_VIP to use the VIP
-	 * - plain NAT: always 0
-	 * - direct server return: SOURCE_VIP, although no address is translated. This value makes lookups
-	 *   compare the VIP too, so that flows to different VIPs are not mistaken for duplicates.
+	 * The source address for full NAT: an index in the map "sources", or SOURCE_VIP. Always 0 in plain NAT.
+	 *
+	 * Direct server return sets SOURCE_VIP only for a side effect: lookups then also compare the VIP. This keeps
+	 * two flows apart if they differ only in their VIP.
 	 */
 	__u8 source;
 	__u8 mode;	    /* enum flow_mode */
 	__u16 hop_checked;  /* when client_hop was looked up, in units of 32 jiffies */
-	/* ANSWERED_* flags during the handshake, and GUARD_* flags afterwards (see mode/proxy_guard.h). */
+	/*
+	 * Flags with two uses:
+	 * - During the handshake: what the client and the target have sent so far (ANSWERED_* below).
+	 * - Afterwards: the state of the defense against forged PROXY headers (GUARD_* in mode/proxy_guard.h).
+	 */
 	__u8 answered;
 	/*
 	 * The TCP window scales of a SYN-proxied flow (MODE_SPLICED), encoded as mode/splice.h describes. The value is
@@ -205,17 +210,20 @@ _Static_assert(__builtin_offsetof(struct flow, family) == __builtin_offsetof(str
  */
 
 /*
- * The target may have answered, but Weir cannot be sure. With direct server return, for example, Weir never sees the
- * replies. The bit is also set by a reply on an unexpected interface, which may be forged.
+ * Weir cannot tell whether the target has answered. There are two causes:
+ * - The flow uses direct server return, so replies bypass Weir.
+ * - A reply arrived on an unexpected interface, so it may be forged.
  */
 #define ANSWERED_UNPROVEN 1
 /*
- * Set if the client is already connected to this target directly (not through a VIP), from the same port. The target
- * could not tell the two connections apart. So when the client retransmits its SYN, Weir chooses another target. See
- * flow/direct.h.
+ * The client's next SYN must go to another target. The client already has a connection from the same port straight to
+ * this target, without a VIP. The target would confuse the two connections; see flow/direct.h.
  */
 #define ANSWERED_DIRECT 2
-/* The client sent an RST during the handshake. Used only with full NAT; see full_nat_outlives_reset(). */
+/*
+ * The client has sent an RST during a full NAT handshake. Weir keeps the flow after the first RST, because the client
+ * may still repeat its SYN; see full_nat_outlives_reset().
+ */
 #define ANSWERED_RESET 4
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
 #define ANSWERED_REFUSED 16 /* the target has refused the SYN, so a retransmitted SYN goes to another target */
@@ -227,7 +235,10 @@ _Static_assert(__builtin_offsetof(struct flow, family) == __builtin_offsetof(str
 
 /* The full addresses of a flow that has an IPv6 address. They are stored in the cache line after the flow's record. */
 struct flow_addresses {
-	/* Always 0, so that lookups never mistake this struct for a flow: they read the state as FLOW_NONE. */
+	/*
+	 * Always 0. This struct shares an array with the flow records, and this field overlaps flow.state. Zero means
+	 * FLOW_NONE, so lookups skip this array element.
+	 */
 	__u64 none;
 	__be32 client[4];
 	__be32 vip[4];
@@ -243,7 +254,7 @@ WEIR_ASSERT_SIZE(struct flow_addresses, 64);
  * even index.
  */
 struct flow_bucket {
-	/* The tags are stored next to the records, so both usually share a memory page. This saves a TLB miss. */
+	/* Lookups read tag[] and then flows[]. Keeping both arrays in one struct usually saves a TLB miss. */
 	__u16 tag[FLOW_WAYS];	    /* a hash of the client's address and port; 0 if unused */
 	__u16 lru_clock;	    /* a logical clock that provides the values for lru_stamp */
 	__u8 inserts;		    /* counts insertions, so that a CPU can detect a concurrent insertion */
@@ -252,8 +263,8 @@ struct flow_bucket {
 	struct bpf_spin_lock lock;
 	struct flow flows[FLOW_WAYS];
 	/*
-	 * Pads the bucket from 32 to 33 cache lines. Without the padding, all buckets would start a multiple of 2 KiB
-	 * apart. Their "tag" arrays would then compete for the same few sets of the CPU cache.
+	 * Avoids conflict misses in the CPU cache. Addresses that are a large power of two apart compete for the same
+	 * cache sets, and an unpadded bucket would be exactly 2 KiB long.
 	 */
 	__u64 pad[8];
 };
@@ -285,8 +296,8 @@ struct check {
 	__be32 vip[4];
 	__be32 target[4];
 	/*
-	 * The local address that the health check appears to come from. Used only if the VIP and the target have
-	 * different IP versions.
+	 * A substitute source address for the health check, in the VIP's IP version. It is needed only if the check's
+	 * socket uses the other IP version to reach the target.
 	 */
 	__be32 client[4];
 	struct tunnel tunnel;

@@ -25,7 +25,7 @@ enum hello_outcome {
 	HELLO_ROUTED = 0,	/* a route matches the server name */
 	HELLO_UNKNOWN_NAME = 1, /* no route matches the server name */
 	HELLO_NO_NAME = 2,
-	/* With SERVICE_REJECT_UNNAMED, the next four outcomes reset the connection. */
+	/* The next four outcomes reset the connection if the listener has :when-no-name :reject. */
 	HELLO_UNREADABLE = 3,	/* the ClientHello is malformed, or its server name lies beyond the buffer */
 	HELLO_NOT_TLS = 4,
 	HELLO_SILENT = 5,	/* the client sent no data before the timeout or before its FIN */
@@ -69,7 +69,11 @@ struct segment {
 	__u32 sequence;
 	__u32 acknowledgment;
 	__u32 length; /* the payload length */
-	__u32 from;   /* the payload's offset: in the packet when receiving, in hello.bytes when sending */
+	/*
+	 * Where the payload starts. For a received segment, this is an offset in the packet. For a segment to send, it
+	 * is an offset in the buffer hello.bytes.
+	 */
+	__u32 from;
 	__u16 window;
 	__u8 flags;
 	__u8 sack;    /* the SACK-permitted option; sack, mss and scale are valid only for a SYN */
@@ -104,8 +108,8 @@ WEIR_ASSERT_SIZE(struct span, 4);
 
 #define HELLO_ROOM 17408 /* the buffer size: the largest TLS record, plus 1 KB for PROXY and record headers */
 /*
- * The maximum number of bytes that are copied to or from the buffer at once. The buffer has this many spare bytes at
- * its end, so that the BPF verifier can see that a copy stays in bounds.
+ * The size limit for one copy to or from hello.bytes. The BPF verifier assumes the worst case: a full-size copy that
+ * starts at the last offset. So hello.bytes ends with this many spare bytes.
  */
 #define HELLO_PART 1464
 #define HELLO_SPANS 8
@@ -132,18 +136,26 @@ struct hello {
 	__u16 window;  /* the client's latest TCP window */
 	__u16 client_mss;
 	__u16 replay_mss;
-	__u16 owed;	       /* the number of client bytes that Weir has ACKed on the target's behalf */
+	/*
+	 * How many of the client's bytes Weir has acknowledged. The client will not resend these bytes, so Weir must
+	 * deliver them to the target.
+	 */
+	__u16 owed;
 	__u16 fin;	       /* the stream offset of the client's FIN, plus 1; 0: no FIN yet */
-	__u16 earlier_target;  /* 1 + the target index of the previous flow with this 5-tuple; 0 if none */
+	/* If the client has reconnected from the same port: its previous target's index, plus 1. Otherwise 0. */
+	__u16 earlier_target;
 	__u8 way;
 	__u8 stage;
 	/*
-	 * The ClientHello parser's result (enum hello_outcome). The parser reports HELLO_ROUTED whenever it finds a
-	 * server name, even if no route matches that name.
+	 * The ClientHello parser's result (enum hello_outcome). The parser knows nothing about routes, so here
+	 * HELLO_ROUTED means only that a server name was found.
 	 */
 	__u8 outcome;
 	__u8 tries;    /* the number of transmissions to the target in the current stage */
-	/* The number of packets that Weir has injected to run this connection's timeout handler; see sni/tick.h. */
+	/*
+	 * Counts the attempts to run this connection's timeout handler. Each attempt injects a packet, which can get
+	 * lost; see sni/tick.h.
+	 */
 	__u8 wakeups;
 	__u8 closed;   /* the FINs seen so far: FLOW_FIN_CLIENT, FLOW_FIN_TARGET, or both */
 	__u8 reset;    /* true if the client was sent an RST; the RST is repeated if the client keeps sending */
@@ -162,18 +174,21 @@ struct hello_set {
 	__u16 opened;			    /* counts the connections that have been added to this bucket */
 	__u16 opened_as[HELLO_WAYS];	    /* each entry's serial number, which is used to find the oldest entry */
 	__u32 hash[HELLO_WAYS];
-	__u32 evicted[HELLO_EVICTED_NOTES]; /* remembers evicted clients, so that Weir can send them an RST */
-	__u64 exact_mss[HELLO_EXACT_MSS];   /* a cache of clients' exact MSS values, see exact_mss_slot() */
+	/*
+	 * The SYN cookies of connections evicted from this bucket. Their buffered data is lost, so Weir must recognize
+	 * and reset them.
+	 */
+	__u32 evicted[HELLO_EVICTED_NOTES];
+	/* Caches each client's exact MSS, because a SYN cookie has room only for a rounded value. */
+	__u64 exact_mss[HELLO_EXACT_MSS];
 };
 WEIR_ASSERT_SIZE(struct hello_set, 1128);
 
 /* The TCP options that a proxy has learned from its targets' SYN-ACKs, see sni/offer.h. */
 struct target_options {
 	/*
-	 * The smallest MSS that the proxy's targets have announced; 0: none yet.
-	 *
-	 * Some targets just echo the client's MSS. Recording an echoed value would let one client lower the MSS for all
-	 * clients. So a target's MSS is recorded only if it is smaller than the client's MSS.
+	 * The smallest MSS that the proxy's targets have announced, or 0 if none is known. Weir offers clients no more
+	 * than this. learn_mss() explains which announcements count.
 	 */
 	__u32 mss;
 	__u32 mss_seen;	   /* when a target last announced this MSS */
@@ -200,7 +215,8 @@ struct hello_scratch {
 	__u8 is_locked;	    /* true while this CPU holds the lock of the connection's struct hello_set */
 	__u8 made_syn;	    /* the packet has been rewritten into the SYN for the target */
 	__u8 has_route;	    /* true if an SNI route has matched; the field "route" then holds it */
-	__u8 reports_mss;   /* true if the client must be told the target's smaller MSS, see report_mss() */
+	/* True if Weir offered the client a larger MSS than the target accepts. report_mss() corrects that. */
+	__u8 reports_mss;
 };
 WEIR_ASSERT_SIZE(struct hello_scratch, 424);
 

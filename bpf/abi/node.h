@@ -41,17 +41,17 @@ WEIR_ASSERT_SIZE(struct link, 8);
 struct retiring_link {
 	__u32 interface;
 	/*
-	 * The map "retiring_links" has two kinds of keys for each interface:
-	 * - One key with 0 in this field. The data path looks up only this key.
-	 * - One key with the ID of each proxy that used to listen there. User space reads these after a restart.
+	 * The ID of a proxy that used to listen on the interface. User space reads these IDs back after a restart.
+	 *
+	 * Each interface also has an entry with 0 here, so that the data path can look it up without knowing a proxy.
 	 */
 	__u32 proxy;
 };
 WEIR_ASSERT_SIZE(struct retiring_link, 8);
 
 /*
- * A wildcard interface index, for looking up a MAC in the map "local_macs" regardless of its interface. Each MAC is
- * therefore stored twice: with its real interface index, and with this wildcard.
+ * Use this interface index to ask the map "local_macs" whether any interface of this host has a given MAC. To support
+ * that lookup, each MAC has an extra entry under this index.
  */
 #define ANY_INTERFACE 0
 #define LOCAL_MAC_MASK 0xffffffffffffULL
@@ -65,10 +65,10 @@ struct own_address {
 WEIR_ASSERT_SIZE(struct own_address, 20);
 
 /*
- * The key of the map "announcements", which is used when two VRRP masters claim one address; see two_masters.h. The map
- * has two kinds of entries:
- * - Another host has announced the address by ARP or NDP. "mac" is zero.
- * - A neighbour has asked for the address, and we did not answer. "mac" is the neighbour's MAC.
+ * The key of the map "announcements". If two VRRP masters claim one IP address, that map helps to decide which master
+ * answers ARP and NDP requests; see two_masters.h. The map stores two kinds of timestamps:
+ * - If "mac" is zero: when the other master announced the address.
+ * - Otherwise: when this host ignored a request from the neighbour with that MAC.
  */
 struct announcement_key {
 	struct own_address address;
@@ -139,8 +139,8 @@ struct settings {
 	 */
 	__u32 replicates;
 	/*
-	 * A hash filter for skipping unrelated traffic quickly. If an address hashes to a set bit, it is neither a VIP
-	 * nor a NAT source address. Adding a VIP clears its bit, and the bit stays clear after the VIP is removed.
+	 * A Bloom filter of the VIPs and NAT source addresses, for skipping unrelated traffic quickly. The bits are
+	 * inverted: 0 means "may be present", and 1 means "absent". Removed VIPs stay in the filter.
 	 */
 	__u32 no_vips[4];
 	__u32 source_rate; /* each client's limit, in new connections per second; needs SETTINGS_LIMIT_SOURCES */
@@ -154,29 +154,42 @@ struct settings {
 	 * flow/port_index.h. It is 0 if that table does not exist.
 	 */
 	__u32 port_sets;
-	__u64 ranges;	  /* one bit per block of 1024 ports; set if a listener's port range overlaps the block */
+	/*
+	 * Lets most packets skip the search for a listener with a port range. Each bit covers 1024 consecutive ports,
+	 * and is set if any of them is in such a range.
+	 */
+	__u64 ranges;
 	__u64 hash_key[2]; /* with SETTINGS_KEYED: the secret key for target selection, the same on all nodes */
 	__u64 namespace;  /* the cookie of the daemon's network namespace */
 	/* The first port of the range for source NAT. If the range extends past port 65535, it continues at 1024. */
 	__u32 ports_first;
 	__u32 ports_count;
-	__u32 port_share;  /* this node uses only the source ports for which port % port_shares == port_share */
+	/*
+	 * Cluster nodes divide the NAT source ports among themselves, so that they never choose the same port. A port
+	 * belongs to this node if port % port_shares == port_share.
+	 */
+	__u32 port_share;
 	__u32 port_shares;
 	/*
-	 * The index of a dummy interface with IP forwarding on, or 0 for none. Route lookups fall back to it if the
-	 * real ingress interface has forwarding off.
+	 * Makes route lookups work where IP forwarding is off. bpf_fib_lookup() fails for an ingress interface that has
+	 * forwarding off, so Weir retries with a dummy interface that has it on. This is the dummy's index, or 0 for
+	 * none.
 	 */
 	__u32 route_interface;
 	__u32 proxy_options;   /* nonzero if the map "proxy_options" has elements */
-	/* While the flow table has spare room, an idle TCP flow's record is kept for at least this long. */
+	/*
+	 * How long Weir remembers an idle TCP flow, even past its idle timeout, in case the connection is still alive.
+	 * Applies only while the flow table has spare room.
+	 */
 	__u32 tcp_retention;
 	__u32 udp_retention;
 	/* A cache of the map "local_macs", with one MAC per interface. It is indexed by interface index % 16. */
 	__u64 local_macs[LOCAL_MAC_SLOTS];
 	/*
-	 * Tells the fast path which UDP ports may have a :per-datagram listener, so that it can skip the listener
-	 * lookup for other ports. Bit (port % 64) is set when such a listener receives a datagram. A bit that stays set
-	 * after the listener is gone is harmless: it only causes a needless lookup.
+	 * The UDP ports that may have a :per-datagram listener. The fast path skips the listener lookup for all other
+	 * ports.
+	 *
+	 * Such a listener sets bit (port % 64) when it receives a datagram. A stale bit only costs a needless lookup.
 	 */
 	__u64 datagram_ports;
 	/*
@@ -193,8 +206,8 @@ WEIR_ASSERT_SIZE(struct settings, 320);
 struct waiting_line {
 	__u32 interface; /* the veth interface that fragments are sent to; 0: there is no queue */
 	/*
-	 * The number of queued packets. Despite the name, this includes TCP segments that wait in this queue until the
-	 * target acknowledges the PROXY header.
+	 * The number of queued packets. Besides IP fragments, the queue holds TCP segments that must not overtake their
+	 * connection's PROXY header.
 	 */
 	__u32 fragments;
 	__u32 seen;	 /* when a fragment was last queued */
@@ -252,7 +265,10 @@ struct expiry {
 	__u32 counting; /* the number of half-open flows that the current scan has found so far */
 	__u32 cursor;	 /* the next bucket to scan */
 	__u32 jiffies;	 /* the timer copies jiffies here for user space to read */
-	/* The number of buckets whose flows have yet to be marked for keepalive probing (ORDER_PROBE_ALL). */
+	/*
+	 * The progress of a request to send keepalive probes on all idle flows (ORDER_PROBE_ALL): the number of buckets
+	 * that the timer has yet to visit.
+	 */
 	__s64 unmarked;
 };
 WEIR_ASSERT_SIZE(struct expiry, 80);

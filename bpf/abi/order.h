@@ -50,7 +50,8 @@ enum order_result {
 	/* This node already has its own flow for the connection, and keeps it. */
 	ORDER_KEPT = 2,
 	ORDER_REFUSED = 3, /* the flow table is full */
-	ORDER_UNKNOWN = 4, /* the target is unknown, but ORDER_PUT stores the replica anyway */
+	/* This node does not know the flow's target. ORDER_PUT stores the flow even with this result. */
+	ORDER_UNKNOWN = 4,
 	ORDER_OUTDATED = 5, /* the replica was rejected, because the table has a newer one from another peer */
 };
 
@@ -79,8 +80,10 @@ struct flow_order {
 	/* Unless noted otherwise, the fields below are used only to copy a flow during an upgrade (ORDER_ADOPT). */
 	__u8 state;
 	/*
-	 * The flow's flags (enum flow_flag). Most commands read only the FIN and RST flags (FLOW_CLOSE_FLAGS).
-	 * ORDER_REMOVE also reads FLOW_DELETED, and ORDER_ADOPT reads all flags.
+	 * The flow's flags (enum flow_flag). The command determines which flags are read:
+	 * - ORDER_ADOPT: all flags.
+	 * - ORDER_REMOVE: the FIN and RST flags (FLOW_CLOSE_FLAGS), and FLOW_DELETED.
+	 * - Other commands: only the FIN and RST flags.
 	 */
 	__u8 flags;
 	__u8 answered;

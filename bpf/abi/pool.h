@@ -20,18 +20,23 @@ struct load {
 	__s32 active;	  /* the number of open connections, see is_open() in flow/state.h */
 	__u32 limit;	  /* the target's :max-connections, written by user space; 0: no limit */
 	__u32 second;	  /* the time of the last SYN, in seconds */
-	/* The number of handshakes in progress, in two one-second buckets. The newer bucket comes first. */
+	/* The handshakes in progress: [0] counts those begun during "second", and [1] those of the second before. */
 	__s32 pending[2];
-	/* The state of the source port rotation (mode/port_rotation.h). It is zero until the first port is chosen. */
+	/*
+	 * Weir cycles through the NAT source ports in a shuffled order (mode/port_rotation.h). This is the random seed
+	 * of that order, or 0 before the first use.
+	 */
 	__u32 port_secret;
-	__u16 port_counters[PORT_ROTATIONS]; /* indexed by flow.source % PORT_ROTATIONS */
+	/* The current position in the cycle of source ports, per NAT source address (flow.source % PORT_ROTATIONS). */
+	__u16 port_counters[PORT_ROTATIONS];
 	__u32 pad[2];
 };
 WEIR_ASSERT_SIZE(struct load, 64);
 
 /* The key for an address prefix in an :allow or :deny list. The map's value is nonzero for :allow. */
 struct access_key {
-	__u32 prefix_length; /* ACCESS_BITS + the length of the address prefix */
+	/* The number of key bits to match: all of "list" and "family" (ACCESS_BITS), plus the client's prefix. */
+	__u32 prefix_length;
 	__u32 list[2];	     /* the access list's hash, as stored in service.access_list */
 	__u32 family;
 	__be32 client[4];
@@ -64,7 +69,11 @@ struct persistence {
 	__be32 address[4];
 	__be16 port;   /* the server port of the client's latest connection */
 	__u16 family;  /* the server's address family, or 0 if an operator has cleared the entry */
-	__u32 since;   /* the start time of the client's latest connection; in a cleared entry, the time of clearing */
+	/*
+	 * Only connections that start after this time may bind the client to another server. The time is set when the
+	 * client connects, and when an operator clears the entry.
+	 */
+	__u32 since;
 	__u32 expires;
 	__u32 changed; /* when this node last changed the entry; used for replication */
 };
@@ -85,7 +94,8 @@ WEIR_ASSERT_SIZE(struct first_choice, 8);
  * cache line of this struct.
  */
 struct saved_syn {
-	__u32 sum; /* a checksum of the other fields and the client's address */
+	/* A checksum of the other fields and the client's address. It detects an overwrite by another flow. */
+	__u32 sum;
 	__u32 interface;
 	__u32 macs[3];
 	__u32 header[SYN_WORDS];

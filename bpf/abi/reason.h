@@ -80,8 +80,8 @@
 	/* The group has targets, but none in the client's address family. */ \
 	X(NO_TARGET_OF_FAMILY, 27, DROPPED, BAD, "The group has no target of the clients’ address family (IPv4 or IPv6): add one.") \
 	/* \
-	 * The client connects from one source port to several VIPs. Each of these connections needs its own target, \
-	 * because replies from the same target could not be told apart. All targets are already taken. \
+	 * The client already has a connection from this source port to every usable target, through other VIPs. A \
+	 * second connection to one target would get replies with the same addresses and ports as the first. \
 	 */ \
 	X(REPLY_TAKEN, 28, DROPPED, BAD, "A client uses one port for two listeners, and no other target is free. It is served once the first connection ends.") \
 	/* \
@@ -103,8 +103,8 @@
 	 */ \
 	X(ENDED, 34, DROPPED, HARMLESS, "Segments of connections that were deleted or reset on purpose. Both ends get an RST.") \
 	/* \
-	 * A packet from the network has a loopback address. This reason also counts packets with so many priority \
-	 * tags (VLAN 0) that Weir cannot check their addresses. \
+	 * A packet from the network has a loopback address, or could be hiding one behind more VLAN 0 tags than Weir \
+	 * can parse. \
 	 */ \
 	X(LOOPBACK, 35, DROPPED, WARN, "Packets from the network with a loopback address: they are forged.") \
 	/* Weir's firewall dropped a packet that a client sent directly to a target instead of to a VIP. */ \
@@ -123,7 +123,10 @@
 	X(REPLY_BY_STACK, 42, PASSED, HARMLESS, "Replies with IP options, VLAN tags or no direct path. The kernel forwards them, which is slower.") \
 	/* XDP redirected the packet to a NIC that refused it, see weir_lost.bpf.c. */ \
 	X(REDIRECT_LOST, 43, DROPPED_ELSEWHERE, WARN, "A NIC did not accept frames: its queue is full, or it refuses them. Check its ring sizes.") \
-	/* Weir sent an RST or ICMP error for NO_TARGET, NO_TARGET_OF_FAMILY, TARGET_FULL or OWN_CLIENT. */ \
+	/* \
+	 * Weir found no usable target, and told the client with an RST or ICMP error. The cause is NO_TARGET, \
+	 * NO_TARGET_OF_FAMILY, TARGET_FULL or OWN_CLIENT. \
+	 */ \
 	X(REJECTED, 44, DROPPED_ELSEWHERE, BAD, "No target is available, so the clients were refused: see the reasons in the table of targets.") \
 	/* A fragment overtook its datagram's first fragment, and was queued until the first fragment arrived. */ \
 	X(FRAGMENT_EARLY, 45, FORWARDED, HARMLESS, "Fragments that arrived before their first fragment and were held: the network reorders packets.") \
@@ -146,8 +149,10 @@
 	/* The BPF programs have no usable route for a packet in full NAT or direct server return. */ \
 	X(UNROUTABLE, 54, DROPPED, BAD, "In full NAT or direct server return, the data path has no usable route to the target or client.") \
 	/* \
-	 * A full NAT or DSR packet exceeds the path MTU. This reason also counts ICMP errors that Weir drops because \
-	 * they would tell a full NAT target to use an MTU below 1280; see mode_may_report_mtu(). \
+	 * A full NAT or DSR packet exceeds the path MTU. \
+	 * \
+	 * Also counts dropped ICMP errors that report an MTU below 1280 to a full NAT target. Clients share a NAT \
+	 * address, so the target would apply one client's tiny MTU to all; see mode_may_report_mtu(). \
 	 */ \
 	X(TOO_BIG, 55, DROPPED, HARMLESS, "Packets in full NAT or direct server return that exceed the path MTU. The senders got an ICMP error.") \
 	/* The TTL of a full NAT or DSR packet has run out; the sender gets an ICMP error. */ \

@@ -51,8 +51,8 @@ struct flow_entry {
 	struct flow_home home;
 	__s32 id;	 /* a cached position in the flow table, which lookups try first */
 	/*
-	 * Lets lookups skip useless searches. This mask has one bit per enum flow_state. A cleared bit means that the
-	 * table has no flow in that state for this client address and port.
+	 * The states that flows from this client address and port may be in, with one bit per enum flow_state. A lookup
+	 * for any other state fails at once, without searching the table.
 	 */
 	__u16 states;
 	__u16 direction; /* the direction of the packet being looked up (enum direction) */
@@ -118,7 +118,10 @@ struct scratch {
 	struct packet packet;
 	struct flow_entry entry;
 	struct rewrite rewrite;
-	/* A snapshot of the flow record's first 8 bytes, taken at the lookup. They hold the client, state and flags. */
+	/*
+	 * The flow's client, state and flags as they were at the lookup, packed into one word (flow/word.h). Another
+	 * CPU may have changed the flow since.
+	 */
 	__u64 word;
 	/* The id of the packet's flow. It is NO_FLOW until the flow has completed its handshake. */
 	__s32 id;
@@ -132,7 +135,7 @@ struct scratch {
 	__u8 may_be_reply;	  /* judging by its source port, the packet may come from a target */
 	struct service service;	  /* a copy of the listener for which a new flow is being opened */
 	struct choice choice;
-	/* Used to look up another flow without overwriting the packet's own flow. */
+	/* Space for a second flow table lookup, so that the result of the first lookup is kept. */
 	struct flow_entry shadow;
 	struct quote quote;
 	struct port_choice ports;

@@ -8,8 +8,10 @@
 /* clang-format off */
 
 /*
- * The key for looking up a listener. Keep the port last: port ranges are stored as prefixes of this struct, and each
- * prefix must cover all the other fields.
+ * The key for looking up a listener.
+ *
+ * Keep the port last. Port ranges are found by longest prefix match on this struct, and a prefix match can ignore only
+ * the last bits of a key.
  */
 struct service_key {
 	__be32 address[4];
@@ -62,7 +64,8 @@ enum service_flag {
 	SERVICE_ACCESS = 131072, /* :allow or :deny */
 	SERVICE_PER_DATAGRAM = 262144, /* :per-datagram true; UDP only */
 	SERVICE_CROSS_FAMILY = 524288, /* translate between IPv4 and IPv6 (:cross-family) */
-	SERVICE_LOCAL_CLIENTS = 1048576, /* a SERVICE_LOCAL listener also serves clients on this host */
+	/* With :address :local, also balance connections that come from this host itself. */
+	SERVICE_LOCAL_CLIENTS = 1048576,
 };
 
 struct service {
@@ -75,11 +78,14 @@ struct service {
 	__u32 hello_timeout_ms; /* with SERVICE_SNI: how long to wait for the ClientHello; 0: use the default */
 	__u16 source_counts[2]; /* how many source addresses are configured: [0] IPv4, [1] IPv6 */
 	__u32 gue_port;		/* with SERVICE_TUNNEL: the UDP port for GUE; 0: use IP in IP */
-	/* the :source-addresses (IPv4 half, then IPv6 half), as indices in the map "sources" */
+	/*
+	 * The listener's :source-addresses, as indices in the map "sources". IPv4 addresses start at element 0, and
+	 * IPv6 addresses at element FAMILY_SOURCES.
+	 */
 	__u8 sources[2 * FAMILY_SOURCES];
 	/*
-	 * VIPs that can serve as NAT source addresses: [0] for IPv4, [1] for IPv6. The values are indices in the map
-	 * "sources", or 0 for none.
+	 * The proxy's first IPv4 VIP and first IPv6 VIP, as indices in the map "sources"; 0: none. Translation between
+	 * IPv4 and IPv6 needs a source address in the target's IP version, and can use one of these.
 	 */
 	__u8 vips[2];
 	__u8 pad[2];
@@ -103,7 +109,10 @@ struct route {
 };
 WEIR_ASSERT_SIZE(struct route, 8);
 
-/* Where a Maglev table lies in the "slots" map. Stored in "groups" at index 2 * group, plus 1 for IPv6. */
+/*
+ * The position of a target group's Maglev table in the map "slots". Each target group has two consecutive entries in
+ * the map "groups": first IPv4, then IPv6.
+ */
 struct group {
 	__u32 offset;
 	__u32 size; /* 0: the group has no target in this address family */
@@ -114,7 +123,8 @@ WEIR_ASSERT_SIZE(struct group, 8);
 
 /* The per-CPU buffer in which an RST or an ICMP error is built, see output/reject.h. */
 struct answer {
-	__u64 full_at; /* when the token bucket for ICMP errors will be full again; see select/limit.h */
+	/* The rate limit for ICMP errors: the time at which its token bucket is full again; see select/limit.h. */
+	__u64 full_at;
 	/*
 	 * The IP packet of the RST or ICMP error. It never exceeds 1,280 bytes, but the BPF verifier cannot prove that.
 	 * So the array has room for the largest length that the verifier considers possible.

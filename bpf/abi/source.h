@@ -21,10 +21,11 @@ struct port_slot {
 	__u32 flow;  /* the flow's id */
 	__be16 port; /* 0: the slot was never used */
 	/*
-	 * After a connection closes, the target may keep its socket in TIME-WAIT (see mode/source_port.h).
-	 * This field describes that socket, or is 0 if none was recorded.
-	 * - Bits 15-11: the top 5 bits of the connection's last TCP sequence number.
+	 * Helps to decide when this port can be reused; see mode/source_port.h. The target may still hold the port's
+	 * last connection in TIME-WAIT, and then accepts a new SYN only with a higher sequence number.
+	 * - Bits 15-11: the top 5 bits of that connection's last sequence number.
 	 * - Bits 10-0: the time at which TIME-WAIT began.
+	 * The field is 0 if no TIME-WAIT was recorded.
 	 */
 	__u16 rest;
 };
@@ -36,13 +37,17 @@ struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* incremented whenever a slot of this set is reserved */
 	/*
-	 * Remembers a client that passed a SYN challenge. The field is here only because this struct had 4 spare bytes.
+	 * One entry of the cache of clients that have proved their address during a SYN flood (flow/syn_challenge.h).
+	 * That cache is unrelated to the slots above, and only uses this struct's 4 spare bytes.
 	 */
 	__u32 proof;
 };
 WEIR_ASSERT_SIZE(struct port_set, 128);
 
-/* The addresses and ports in the replies of a full-NAT flow. An IPv6 address is stored as the XOR of its four words. */
+/*
+ * The key for finding a full NAT flow from a target's reply. An IPv6 address is shortened to 32 bits by XORing its four
+ * words.
+ */
 struct port_key {
 	__be32 target;
 	__be32 source;
@@ -73,8 +78,8 @@ struct port_choice {
 	__u32 half_open;	  /* how many of the ports tried belong to half-open flows */
 	__u32 sequence;		  /* the sequence number of the new flow's SYN */
 	/*
-	 * The targets that this CPU has seen under a SYN flood. Unlike the other fields, this one must survive between
-	 * packets. See flood_mark() for the format.
+	 * Remembers which targets are under a SYN flood, so that further SYNs can skip a futile search for a free port;
+	 * see flood_mark(). Do not clear this field between packets.
 	 */
 	__u32 flooded[FLOODED_TARGETS];
 };

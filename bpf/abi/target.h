@@ -8,8 +8,8 @@
 /* clang-format off */
 
 /*
- * The top two bits of hop.interface are flags, and the other bits hold the interface index. If a flag is set, XDP must
- * leave the packet to the TC program.
+ * Flags that say why XDP cannot send to a next hop, and must leave the packet to TC. They are stored in the top two
+ * bits of hop.interface, above the interface index.
  */
 #define HOP_BY_TC 0x40000000u	     /* the interface does not accept frames that XDP redirects */
 /* The hop's MAC is unknown, so the kernel must resolve it. The hop is looked up again for the next packet. */
@@ -77,8 +77,10 @@ struct handshake_counts {
 WEIR_ASSERT_SIZE(struct handshake_counts, 40);
 
 /*
- * The per-CPU counters of a target. The fields that each packet touches come first. The sums over all CPUs are exact,
- * but "active" and "half_open" may be negative on a single CPU.
+ * The per-CPU counters of a target. The fields that each packet touches come first.
+ *
+ * A flow can open on one CPU and close on another. So "active" and "half_open" may be negative on one CPU, but their
+ * sums over all CPUs are exact.
  */
 struct target_counters {
 	__u64 packets[2]; /* by enum direction */
@@ -87,8 +89,8 @@ struct target_counters {
 	__u32 hop_checked; /* when "hop" was looked up */
 	__u32 hop_arrival; /* the ingress interface that was used in the route lookup for "hop" */
 	/*
-	 * The IDs of the first PROXY_SLOTS proxies that sent traffic to this target. An unused element is 0. See
-	 * count_traffic().
+	 * Several proxies can share a target. The first PROXY_SLOTS proxies to use it get fast counters in this struct;
+	 * see count_traffic(). These are their IDs, or 0 for a free slot.
 	 */
 	__u32 proxies[PROXY_SLOTS];
 	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* element i counts the traffic of proxies[i] */
@@ -123,15 +125,15 @@ struct connection_key {
 WEIR_ASSERT_SIZE(struct connection_key, 8);
 
 /*
- * The per-CPU flow counts for one proxy and one target. The sums over all CPUs are exact, but a single CPU's count may
- * be negative.
+ * The per-CPU flow counts for one proxy and one target. A flow can open on one CPU and close on another, so one CPU's
+ * count may be negative. The sums over all CPUs are exact.
  */
 struct connection_counts {
 	__u64 opened; /* the total number of flows that were ever established */
 	__s64 active; /* established and closing flows */
 	__s64 open;   /* connections that have been neither closed nor reset; see is_open() in flow/state.h */
 	__s64 ports;  /* the number of source ports that established flows hold; new flows cannot use them */
-	/* Overflow counters, used when struct target_counters has no room for this proxy. */
+	/* struct target_counters has room for only PROXY_SLOTS proxies. Any further proxy is counted here. */
 	struct flow_totals traffic;
 	struct handshake_counts handshakes;
 };
