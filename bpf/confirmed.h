@@ -51,8 +51,8 @@ static __always_inline void track_data(const struct scratch *scratch, struct flo
 {
 	if (flow->flags & FLOW_PROMOTED) {
 		/*
-		 * Refresh the timestamp first, so that a flow taken over from a peer is not reset as idle.
-		 * FLOW_PROMOTED has protected the flow from that so far, but ON_FIRST_PACKET clears the flag.
+		 * This is the first packet since the takeover from a peer. Refresh the timestamp before clearing
+		 * FLOW_PROMOTED. Otherwise Weir could reset the flow for being idle.
 		 */
 		flow->seen = jiffies();
 		confirmed_change(scratch, ON_FIRST_PACKET, 0);
@@ -81,7 +81,7 @@ static __always_inline void track_close(hook_context *context, const struct scra
 	if (confirmed_change(scratch, closing.event, closing.flags) != FLOW_ESTABLISHED ||
 	    closing.event != ON_TARGET_RST || elapsed(flow->created, jiffies()) > settings->hz)
 		return;
-	/* The target accepted the connection, but reset it within a second. */
+	/* The target accepted the connection, but reset it within a second. Count this in early_resets. */
 	count_flow_handshake(flow, HANDSHAKE_THEN_RESET);
 }
 
@@ -165,8 +165,8 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 }
 
 /*
- * Whether a client's packet belongs to a newer connection than the flow that it matched. This happens when the client
- * reconnects from the same port: the old and the new flow then coexist until the new handshake completes.
+ * Whether a client's packet belongs to a newer connection than the flow that it matched. A client that reconnects from
+ * the same port can briefly have two flows. The old flow ends only if the new handshake completes.
  */
 __noinline bool yield_to_newer_flow(hook_context *context, struct scratch *scratch)
 {

@@ -196,8 +196,8 @@ struct {
 } settings SEC(".maps");
 
 /*
- * Lets BPF programs read the settings without a map lookup. BPF keeps global variables in a map (.bss), and Weir's
- * loader substitutes the map "settings" for that map.
+ * Lets BPF programs read the settings without a map lookup. BPF normally keeps global variables in a map called .bss.
+ * Weir's loader uses the map "settings" instead, so this variable holds the settings.
  *
  * Do not add other global variables: this one fills the whole map.
  */

@@ -168,7 +168,7 @@ struct flow {
 		/*
 		 * The flow's packet and byte counters, packed into one word; see flow/totals.h.
 		 *
-		 * The PROXY protocol uses the upper 32 bits as temporary storage during the handshake; see
+		 * During a PROXY protocol handshake, the upper 32 bits hold the client's sequence number instead; see
 		 * first_sequence().
 		 */
 		__u64 recent_totals;
@@ -179,10 +179,11 @@ struct flow {
 	};
 	__be16 source_port; /* MODE_FULL_NAT: the port that replaces client_port; 0 in other modes */
 	/*
-	 * The source address for full NAT: an index in the map "sources", or SOURCE_VIP. Always 0 in plain NAT.
+	 * The source address for full NAT: an index in the map "sources", or SOURCE_VIP to use the VIP. Always 0 in
+	 * plain NAT.
 	 *
-	 * Direct server return sets SOURCE_VIP only for a side effect: lookups then also compare the VIP. This keeps
-	 * two flows apart if they differ only in their VIP.
+	 * Direct server return translates no address, but also sets SOURCE_VIP. This value makes the duplicate check
+	 * compare VIPs, so flows to different VIPs do not count as duplicates.
 	 */
 	__u8 source;
 	__u8 mode;	    /* enum flow_mode */
@@ -216,8 +217,8 @@ _Static_assert(__builtin_offsetof(struct flow, family) == __builtin_offsetof(str
  */
 #define ANSWERED_UNPROVEN 1
 /*
- * The client's next SYN must go to another target. The client already has a connection from the same port straight to
- * this target, without a VIP. The target would confuse the two connections; see flow/direct.h.
+ * The client is already connected to this target directly (not through a VIP), from the same port. The target would
+ * confuse the two connections; see flow/direct.h. So a retransmitted SYN goes to another target, if one is available.
  */
 #define ANSWERED_DIRECT 2
 /*
@@ -296,8 +297,8 @@ struct check {
 	__be32 vip[4];
 	__be32 target[4];
 	/*
-	 * A substitute source address for the health check, in the VIP's IP version. It is needed only if the check's
-	 * socket uses the other IP version to reach the target.
+	 * The source address that the target sees for the health check. It has the VIP's IP version. Used only if the
+	 * VIP and the target have different IP versions.
 	 */
 	__be32 client[4];
 	struct tunnel tunnel;

@@ -30,7 +30,13 @@ enum hello_outcome {
 	HELLO_NOT_TLS = 4,
 	HELLO_SILENT = 5,	/* the client sent no data before the timeout or before its FIN */
 	HELLO_INCOMPLETE = 6,	/* the client sent some bytes, but the server name never arrived */
-	HELLO_ABANDONED = 7,	/* the client reset the connection before the server name arrived */
+	/*
+	 * The connection ended before the server name arrived. There are three causes:
+	 * - The client sent an RST.
+	 * - The client reconnected from the same port.
+	 * - Weir repeatedly failed to run the connection's timeout handler, and gave up; see sni/tick.h.
+	 */
+	HELLO_ABANDONED = 7,
 	HELLO_EVICTED = 8,	/* a newer connection took the table entry before the server name arrived */
 	HELLO_OUTCOMES = 9,
 };
@@ -142,7 +148,7 @@ struct hello {
 	 */
 	__u16 owed;
 	__u16 fin;	       /* the stream offset of the client's FIN, plus 1; 0: no FIN yet */
-	/* If the client has reconnected from the same port: its previous target's index, plus 1. Otherwise 0. */
+	/* 1 + the target index of the previous flow with the same addresses and ports; 0 if none. */
 	__u16 earlier_target;
 	__u8 way;
 	__u8 stage;

@@ -37,8 +37,8 @@ struct {
 } route_marks SEC(".maps");
 
 /*
- * The TCP options (MSS and SACK) that each proxy's targets support. The index is a hash of the proxy's ID. A collision
- * is safe: the two proxies then offer only what the targets of both support.
+ * The TCP options (MSS and SACK) that each proxy's targets support. The index is a hash of the proxy's ID, so two
+ * proxies can collide. They then share the smaller MSS, and offer SACK only if all their targets support it.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

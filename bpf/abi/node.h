@@ -171,15 +171,14 @@ struct settings {
 	__u32 port_share;
 	__u32 port_shares;
 	/*
-	 * Makes route lookups work where IP forwarding is off. bpf_fib_lookup() fails for an ingress interface that has
-	 * forwarding off, so Weir retries with a dummy interface that has it on. This is the dummy's index, or 0 for
-	 * none.
+	 * The index of a dummy interface with IP forwarding enabled, or 0 for none. bpf_fib_lookup() fails if
+	 * forwarding is disabled on the ingress interface. Weir then repeats the lookup with the dummy interface.
 	 */
 	__u32 route_interface;
 	__u32 proxy_options;   /* nonzero if the map "proxy_options" has elements */
 	/*
-	 * How long Weir remembers an idle TCP flow, even past its idle timeout, in case the connection is still alive.
-	 * Applies only while the flow table has spare room.
+	 * The minimum time that Weir keeps an idle TCP flow, even if its idle timeout is shorter. The connection may
+	 * still be alive. This minimum applies only while the flow table has spare room.
 	 */
 	__u32 tcp_retention;
 	__u32 udp_retention;

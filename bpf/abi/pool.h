@@ -20,7 +20,7 @@ struct load {
 	__s32 active;	  /* the number of open connections, see is_open() in flow/state.h */
 	__u32 limit;	  /* the target's :max-connections, written by user space; 0: no limit */
 	__u32 second;	  /* the time of the last SYN, in seconds */
-	/* The handshakes in progress: [0] counts those begun during "second", and [1] those of the second before. */
+	/* The number of handshakes in progress, in two one-second buckets. The newer bucket comes first. */
 	__s32 pending[2];
 	/*
 	 * Weir cycles through the NAT source ports in a shuffled order (mode/port_rotation.h). This is the random seed
@@ -70,8 +70,8 @@ struct persistence {
 	__be16 port;   /* the server port of the client's latest connection */
 	__u16 family;  /* the server's address family, or 0 if an operator has cleared the entry */
 	/*
-	 * Only connections that start after this time may bind the client to another server. The time is set when the
-	 * client connects, and when an operator clears the entry.
+	 * When the client's latest connection began, or when an operator cleared the entry. Only a connection that
+	 * begins later may bind the client to another server.
 	 */
 	__u32 since;
 	__u32 expires;

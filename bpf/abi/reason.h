@@ -103,8 +103,8 @@
 	 */ \
 	X(ENDED, 34, DROPPED, HARMLESS, "Segments of connections that were deleted or reset on purpose. Both ends get an RST.") \
 	/* \
-	 * A packet from the network has a loopback address, or could be hiding one behind more VLAN 0 tags than Weir \
-	 * can parse. \
+	 * A packet from the network has a loopback address. Also counts packets with too many priority tags (VLAN 0), \
+	 * because Weir cannot check their addresses. \
 	 */ \
 	X(LOOPBACK, 35, DROPPED, WARN, "Packets from the network with a loopback address: they are forged.") \
 	/* Weir's firewall dropped a packet that a client sent directly to a target instead of to a VIP. */ \

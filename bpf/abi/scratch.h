@@ -51,8 +51,8 @@ struct flow_entry {
 	struct flow_home home;
 	__s32 id;	 /* a cached position in the flow table, which lookups try first */
 	/*
-	 * The states that flows from this client address and port may be in, with one bit per enum flow_state. A lookup
-	 * for any other state fails at once, without searching the table.
+	 * Lets lookups skip useless searches. This mask has one bit per enum flow_state. If a bit is clear, this client
+	 * address and port have no flow in that state.
 	 */
 	__u16 states;
 	__u16 direction; /* the direction of the packet being looked up (enum direction) */

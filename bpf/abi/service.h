@@ -110,8 +110,8 @@ struct route {
 WEIR_ASSERT_SIZE(struct route, 8);
 
 /*
- * The position of a target group's Maglev table in the map "slots". Each target group has two consecutive entries in
- * the map "groups": first IPv4, then IPv6.
+ * The position of a target group's Maglev table in the map "slots". This struct is stored in the map "groups". Its
+ * index is 2 * group for IPv4, and 2 * group + 1 for IPv6.
  */
 struct group {
 	__u32 offset;

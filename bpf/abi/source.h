@@ -78,8 +78,8 @@ struct port_choice {
 	__u32 half_open;	  /* how many of the ports tried belong to half-open flows */
 	__u32 sequence;		  /* the sequence number of the new flow's SYN */
 	/*
-	 * Remembers which targets are under a SYN flood, so that further SYNs can skip a futile search for a free port;
-	 * see flood_mark(). Do not clear this field between packets.
+	 * The targets that this CPU has seen under a SYN flood; see flood_mark(). SYNs from unverified clients to these
+	 * targets skip the search for a free port. Do not clear this field between packets.
 	 */
 	__u32 flooded[FLOODED_TARGETS];
 };
