@@ -39,8 +39,9 @@ static __always_inline bool is_unrelated_reply(hook_context *context, struct pac
 	if (is_syn(packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz)
 		return true;
 	/*
-	 * Let a local target's reply pass, because the client may have reconnected through another node. Weir could not
-	 * reset the target here anyway: the egress hook cannot send an RST back.
+	 * At egress, the reply comes from a target on this host. Let it pass, because the client may have opened a new
+	 * connection to this target through another node. Blocking the reply would not reset the target anyway, because
+	 * the egress hook cannot answer with an RST.
 	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;

@@ -25,8 +25,8 @@ __noinline bool is_from_own_address(struct packet *packet)
 }
 
 /*
- * Whether the packet is a full-NAT reply from a server on this host. The caller must not translate such a reply,
- * because the node that holds the NAT source address will do so.
+ * Whether the packet is a full-NAT reply that a server on this host is sending. Such a reply must leave unchanged. It
+ * is addressed to the flow's NAT source address, and the node with that address translates it on arrival.
  *
  * Fill in scratch->rewrite before the call.
  */
@@ -66,10 +66,12 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether to skip NAT for a reply from a server on this host, because the reply will be translated later.
+ * Whether to skip NAT for a reply from a server on this host, because the reply will be translated later. Example:
  *
- * Example: a peer forwards a client to this server with plain NAT. If the reply is routed through a gateway, Weir
- * assumes that the peer is the gateway and will translate the reply.
+ * 1. A peer forwards a client's packet to a server on this host, with plain NAT.
+ * 2. This host routes the server's reply through a gateway.
+ * 3. Plain NAT requires replies to return through the load balancer. So Weir assumes that the gateway is the peer, and
+ *    leaves the translation to the peer.
  *
  * "scratch" must hold the reply's flow and rewrite.
  */
@@ -77,23 +79,19 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 {
 	struct packet *packet = &scratch->packet;
 
-	/*
-	 * Plain NAT requires servers to route replies through the load balancer, but full NAT does not. So with a full
-	 * NAT listener, the gateway may be an ordinary router. This holds even if the flow itself uses plain NAT.
-	 */
 	return is_own_full_nat_reply(scratch) ||
 	       (hook_is_egress(packet) && scratch->entry.flow.state == FLOW_SHADOWED && is_from_own_address(packet) &&
+		/*
+		 * The servers of a full NAT listener may use an ordinary router as their gateway. So never rely on that
+		 * gateway to translate a reply, even if this particular flow uses plain NAT.
+		 */
 		!has_full_nat_listener(&scratch->entry) && leaves_by_gateway(context, packet) &&
 		!is_local_source(context, packet, &scratch->rewrite));
 }
 
 /*
- * In direct server return, Weir can run on the backends themselves. Returns true if the packet must be delivered
- * locally instead of being balanced. There are two cases:
- *
- * - A local client uses the VIP as its source address. A remote backend could not reply to this client, because the VIP
- *   is a local address on every backend.
- * - Weir on another backend has already balanced the packet.
+ * In direct server return, Weir can run on the backends themselves. Returns true if the packet must be delivered to
+ * this host's backend instead of being balanced.
  */
 static __always_inline bool is_for_own_server_inline(hook_context *context, const struct packet *packet)
 {
@@ -102,13 +100,17 @@ static __always_inline bool is_for_own_server_inline(hook_context *context, cons
 
 	if (!ethernet)
 		return false;
+	/*
+	 * Serve a local client here if its source address is the VIP. Every backend has the VIP as a local address, so
+	 * a remote backend would send its replies to itself.
+	 */
 	if (packet->interface == LOOPBACK_INTERFACE)
 		return same_address(packet->key.source, packet->key.destination);
 	if (settings_find()->no_server_macs)
 		return false;
 	/*
-	 * Check whether Weir on another backend forwarded this packet. The source MAC is enough to tell, because a
-	 * backend's own traffic to the VIP is delivered locally and never reaches the network.
+	 * Do not balance a packet twice. If the source MAC belongs to another backend, Weir on that backend has already
+	 * balanced the packet. It cannot be that backend's own traffic to the VIP, which never reaches the network.
 	 */
 	__builtin_memcpy(key.vip, packet->key.destination, sizeof(key.vip));
 	__builtin_memcpy(key.mac, ethernet->h_source, sizeof(key.mac));

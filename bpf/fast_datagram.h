@@ -10,10 +10,10 @@
 #include "fast_syn.h"
 
 /*
- * How often a :per-datagram flow goes through the slow path, which refreshes its record.
- *
- * A client may still have an ordinary flow from before :per-datagram was enabled. The slow path ends that flow too. In
- * plain NAT, the target's replies could otherwise keep it alive forever.
+ * How often the slow path handles a datagram of each :per-datagram flow. The slow path has two jobs:
+ * - It refreshes the flow's record, so that the record does not expire.
+ * - It ends any ordinary flow that the client opened before :per-datagram was enabled. In plain NAT, the target's
+ *   replies still match such a flow, and could keep it alive forever.
  */
 #define RENEWALS_PER_SECOND 4
 
@@ -28,8 +28,10 @@ static __always_inline __u64 record_summary(const struct flow *flow)
 }
 
 /*
- * Looks up a datagram's flow record. On input, "entry" holds the expected record; on success, it holds the stored one.
- * Returns false if the stored record is missing, is stale, or differs from the expected one.
+ * Whether a datagram can reuse an existing flow record. The record must have been refreshed recently, and must have the
+ * forwarding settings that the caller has chosen in "entry".
+ *
+ * On success, the record is copied to "entry".
  */
 static __always_inline bool read_datagram_record(struct flow_entry *entry, const struct settings *settings)
 {

@@ -17,18 +17,14 @@ enum fast_result {
 	FAST_FLOW = -3, /* continue with the normal flow lookup */
 	FAST_REWRITE_FAILED = -4, /* the kernel has refused to resize the packet, so drop it */
 	/*
-	 * Another CPU freed the flow during the rewrite. Drop the packet, because its addresses may be wrong. Working
-	 * on a copy of the flow would avoid the drop, but BPF has too few registers for a copy.
+	 * Drop the packet, because it may have been rewritten with the wrong addresses. The fast path reads addresses
+	 * straight from the shared flow record, and another CPU freed that record during the rewrite. (A private copy
+	 * would be safe, but BPF has too few registers to hold one.)
 	 */
 	FAST_FLOW_GONE = -5,
 };
 
-/*
- * Whether the packet can use its cached next hop. For a reply, copies the hop to *to_client.
- *
- * For a client's UDP packets, returns false once a second, so that the slow path checks whether the flow can keep its
- * target.
- */
+/* Whether the packet can use its cached next hop. For a reply, copies the hop to *to_client. */
 static __always_inline bool has_cached_hop(union hop_words *to_client, const struct found_flow *found,
 					   const struct target_counters *counters, enum direction direction,
 					   const struct settings *settings, __u32 now)
@@ -37,6 +33,7 @@ static __always_inline bool has_cached_hop(union hop_words *to_client, const str
 
 	if (direction == DIRECTION_REPLY)
 		return client_hop_read(to_client, flow, found->word, settings, now);
+	/* Once a second, let the slow path check whether a UDP flow's target is still usable. */
 	if (flow->protocol == IPPROTO_UDP && now - flow->target_checked >= settings->hz)
 		return false;
 	return target_hop_is_fresh(counters, settings, now);
@@ -182,15 +179,18 @@ static __always_inline __s64 translate_in_place(struct packet *packet, void *fra
 /*
  * Returns false if another CPU has reused the flow record while the caller was reading it.
  *
- * See flow_is_unchanged() for how to compute "digest". This function adds the target, mode and tunnel fields itself.
+ * "digest" serves as a read barrier; see flow_is_unchanged(). It must depend on every field that the caller read.
+ * Only the target, mode and tunnel fields may be left out, because this function adds them.
  */
 static __always_inline bool found_is_unchanged(const struct found_flow *found, __u64 digest)
 {
 	const struct flow *flow = found->flow;
 
 	/*
-	 * A read barrier for arm64. The check below depends on "digest", so it runs after these reads. It also runs
-	 * after the caller's earlier reads of these fields, because reads of one address are never reordered.
+	 * An arm64 CPU may reorder reads, but flow_is_unchanged() must run after all reads of the flow. Adding these
+	 * fields to its argument makes the CPU read them first.
+	 *
+	 * The caller's earlier reads of the same fields are covered too: reads of one address always stay in order.
 	 */
 	if (!is_x86())
 		digest += READ_ONCE(flow->target) + READ_ONCE(flow->mode) + READ_ONCE(flow->tunnel.family) +
@@ -212,8 +212,10 @@ static __always_inline int forward_by_mac(hook_context *context, struct packet *
 }
 
 /*
- * Combines a tunnel's outer addresses into a dummy value for flow_is_unchanged(). The value acts as a read barrier: the
- * CPU must read the addresses before it checks whether the flow record has changed.
+ * Returns a dummy value that depends on a tunnel's outer addresses, for use as a read barrier.
+ *
+ * The addresses come from the flow record without a lock, so flow_is_unchanged() must validate the record afterwards.
+ * Passing it this value stops the CPU from running that validation early.
  */
 static __always_inline __u32 outer_address_digest(const void *frame, enum family family)
 {

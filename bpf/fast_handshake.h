@@ -44,8 +44,9 @@ static __always_inline bool is_unchanged(const struct unlocked_read *read)
 }
 
 /*
- * Whether this is the only flow record with its client address and port. Returns false if in doubt. Do not call this
- * for a record that has overflowed into another bucket.
+ * Whether the flow with this id is the only flow from its client address and port. Returns false if in doubt.
+ *
+ * Only one bucket is checked, so the flow must be stored in the bucket that it hashes to, not in an overflow bucket.
  */
 static __always_inline bool is_sole_record(const struct unlocked_read *read, __u32 id)
 {
@@ -118,14 +119,17 @@ __noinline bool accept_syn_ack(hook_context *context, __u32 id, __u64 word, __u3
 	if (state_of(word) != FLOW_SYN_SENT || !begin_read(&read, id, word, settings))
 		return false;
 	/*
-	 * Reverse path check: the SYN-ACK must arrive on the interface of the target's cached next hop. If it arrives
-	 * on another interface, or the cached next hop is stale, leave the packet to the slow path.
+	 * Guard against a forged SYN-ACK: it must arrive on the interface that leads to the target. If the cached route
+	 * is stale or uses another interface, let the slow path decide.
 	 */
 	counters = counters_of(read.flow->target);
 	if (!counters || !hop_is_current(&counters->hop, settings) ||
 	    counters->hop.interface != context->ingress_ifindex)
 		return false;
-	/* Without source NAT, a reply can match more than one flow. Leave that case to the slow path. */
+	/*
+	 * In plain NAT, two flows from one client port to the same target get identical replies. So if this client
+	 * port may have a second flow, let the slow path choose between them.
+	 */
 	if (!mode_translates_source(read.flow) && !is_sole_record(&read, id))
 		return false;
 	if (family == FAMILY_V4 ? !read_matching_packet(&read, context, &packet, FAMILY_V4, DIRECTION_REPLY, settings) :
@@ -161,12 +165,10 @@ static __always_inline bool has_capacity_for(const struct flow *flow, const stru
 	       !is_target_full(flow->target, settings);
 }
 
-/*
- * Advances the state in "word", the flow record's first 8 bytes, to FLOW_ESTABLISHED. Applies the SYN-ACK transition
- * first, because in direct server return Weir never sees the real SYN-ACK.
- */
+/* Returns "word", a flow record's first 8 bytes, with its state advanced to FLOW_ESTABLISHED. */
 static __always_inline __u64 word_after_handshake(__u64 word)
 {
+	/* In direct server return, the SYN-ACK bypasses Weir, so apply that missing event first. */
 	return flow_next(flow_next(word, ON_SYN_ACK, 0), ON_CONFIRM, 0);
 }
 

@@ -34,8 +34,8 @@ static __always_inline void prefetch_for_insert(const struct flow_entry *entry, 
 /*
  * Picks a NAT source port for the flow, but does not reserve it yet.
  *
- * Also finds the port's place in the hash table of reserved ports: returns the bucket, and stores the exact position in
- * *home.
+ * Reservations are kept in a hash table (flow/port_index.h). Returns the port's bucket in that table, and stores the
+ * port's preferred slot in *home.
  */
 static __always_inline struct port_set *choose_first_port(struct flow_entry *entry, __u32 *home,
 							  const struct settings *settings)

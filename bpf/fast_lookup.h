@@ -17,8 +17,8 @@ static __always_inline void reread(struct packet *packet, const void *frame)
 }
 
 /*
- * Hashes an IPv4 packet's destination address and port to one bit of settings.cross_family_listeners. That bit mask
- * shows which listeners may have IPv6 targets.
+ * settings.cross_family_listeners is a 64-bit hashed bitmap that hints which IPv4 listeners have IPv6 targets. Returns
+ * the bit for this packet's destination address and port.
  */
 static __always_inline __u64 cross_family_bit(const struct packet *packet)
 {

@@ -22,9 +22,10 @@
 #include "fast_handshake.h"
 
 /*
- * Whether the checksum covers only the pseudo header, because the sender has offloaded it (CHECKSUM_PARTIAL). The test
- * is a heuristic: it also matches one in 65,536 complete checksums. A false match is harmless, because the packet then
- * only takes the slower TC path.
+ * Whether the sender has left the TCP or UDP checksum for the NIC to finish (CHECKSUM_PARTIAL).
+ *
+ * XDP has no flag for this. But an unfinished checksum equals the sum of the pseudo header, so test for that value. One
+ * in 65,536 finished checksums matches by chance, which is harmless: the packet just takes the slower TC path.
  */
 static __always_inline bool has_partial_checksum(const struct packet *packet, const void *frame)
 {

@@ -96,8 +96,9 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	entry = &scratch->entry;
 	packet = &scratch->packet;
 	/*
-	 * Prefetch the flow's bucket as early as possible. For full NAT, leave this to choose_first_port(), which saves
-	 * time by prefetching the bucket and the source port index together.
+	 * If this node does not use full NAT, prefetch the flow's bucket right away. Otherwise wait until the listener
+	 * is known: for full NAT, it is faster to prefetch the bucket together with the port index, in
+	 * choose_first_port().
 	 */
 	if (!settings->port_sets)
 		prefetch_home_bucket(entry);

@@ -52,11 +52,9 @@ struct conflicts {
 	 * the count can be too high.
 	 */
 	__u32 unevictable;
-	/*
-	 * For CONFIRM_AFTER_CLEANUP, "obsolete" is the id of the record to remove. obsolete_word is a copy of its first
-	 * 8 bytes, which lets the caller detect whether another client has since reused the record.
-	 */
+	/* A copy of the obsolete record's first 8 bytes, to detect whether the record has since been reused. */
 	__u64 obsolete_word;
+	/* The id of the record to remove, if the result is CONFIRM_AFTER_CLEANUP. */
 	__u64 obsolete;
 };
 
@@ -118,8 +116,9 @@ __noinline bool check_bucket_conflicts(struct flow_entry *entry, __u32 index, st
 }
 
 /*
- * The maximum number of established UDP or DSR flows per client address and port. These flows all have the same hash,
- * so without a limit an attacker could fill their buckets.
+ * The maximum number of established UDP or DSR flows per client address and port. All flows from one address and port
+ * hash to the same bucket, and established flows are never evicted. Without a limit, an attacker could fill that bucket
+ * and its overflow buckets.
  */
 #define UDP_FLOWS_OF_PORT 16
 
@@ -168,7 +167,7 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 	if (is_full(expiry, settings) || (is_forgeable(&entry->flow) && entry->flow.state != FLOW_SHADOWED &&
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
-	/* No conflict is possible if this client address and port have only half-open flows. */
+	/* Skip the search for conflicts if the earlier lookup saw just one, half-open flow from this client port. */
 	if (entry->states == HALF_OPEN)
 		return CONFIRM_DONE;
 	return resolve_conflicts(entry);
@@ -181,13 +180,10 @@ static __always_inline void flow_reset_for_confirm(struct flow *flow, __u32 now)
 	if (flow->protocol == IPPROTO_UDP)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
-	/*
-	 * Probe a flow that was taken over from a peer, because it may have closed already.
-	 *
-	 * Do not reset "created" for UDP: session persistence uses it to find a client's newest flow.
-	 */
+	/* Probe a flow that was taken over from a peer, because it may have closed already. */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);
+	/* A UDP flow keeps its creation time, which session persistence uses to find a client's newest flow. */
 	else if (flow->protocol != IPPROTO_UDP)
 		flow->created = flow->seen;
 	flow->answered = 0;

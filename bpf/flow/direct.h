@@ -45,11 +45,14 @@ static __always_inline bool is_target(__u8 family, const __be32 *address, __be16
 }
 
 /*
- * Ends a leftover flow when a client connects directly to a target, bypassing the VIP.
+ * Stops an old flow from capturing the replies of a connection that bypasses the VIP:
  *
- * Suppose that a client reaches a target through the VIP, and later connects to it directly from the same source port.
- * Replies on the direct connection would match the old flow, and be translated by mistake. So this function ends the
- * old flow, provided that the target has closed the old connection.
+ * 1. A client connects to a target through the VIP.
+ * 2. The target closes the connection, but the flow stays in the table for a while.
+ * 3. The client connects to the target's own address, from the same source port.
+ *
+ * The target's replies would now match the old flow, and be translated by mistake. So this function ends the old flow
+ * in step 3. A flow that the target has not closed is left alone.
  */
 static __always_inline void end_closed_flow(struct flow_entry *entry, const struct packet *packet,
 					    const struct settings *settings)
@@ -153,7 +156,10 @@ static __always_inline bool matches_direct_connection(hook_context *context, str
 	return !(packet->tcp_flags & TCP_SYN) || bpf_ntohl(tcp->ack_seq) == known->syn_acknowledgment;
 }
 
-/* Whether the target is replying to a client that connected to it directly, without the VIP. */
+/*
+ * Whether a target's reply belongs to a direct connection, which the client made without the VIP. Use this for a reply
+ * that also matches a handshake through the VIP.
+ */
 __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 {
 	const struct tcphdr *tcp = packet ? tcp_header(context, packet) : NULL;
@@ -161,8 +167,8 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 	if (!tcp)
 		return false;
 	/*
-	 * The connection through the VIP is still in its handshake, so the target cannot send data on it yet. Any data
-	 * must therefore belong to a direct connection.
+	 * The caller expects a handshake packet from the target. A data segment is not part of a handshake, so it must
+	 * belong to another connection: one that the client has made directly to the target.
 	 */
 	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
 		return true;
@@ -170,8 +176,8 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether a target's reply belongs to a known connection that bypasses the VIP. Unlike is_direct_reply(), this does not
- * take a payload as proof, so it also works if the connection through the VIP is established.
+ * Whether a target's reply belongs to a known connection that bypasses the VIP. This test is valid at any stage of a
+ * connection, whereas is_direct_reply() is valid only during a handshake.
  */
 __noinline bool is_known_direct_reply(hook_context *context, struct packet *packet)
 {

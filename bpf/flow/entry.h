@@ -107,7 +107,7 @@ static __always_inline void entry_assign(struct flow_entry *entry, __u32 index, 
 	entry->flow.target = index;
 }
 
-/* Copies bucket->flows[way] into "entry". For IPv4, the caller must set entry->addresses.client. */
+/* Copies bucket->flows[way] into "entry". For IPv4, entry->addresses.client is not copied; the caller must set it. */
 static __always_inline void entry_load(struct flow_entry *entry, const struct flow_bucket *bucket, __u64 way)
 {
 	entry->flow = bucket->flows[way];

@@ -18,8 +18,8 @@
 /* The highest LRU timestamp. Each bucket has its own clock, which ticks whenever one of its half-open flows is used. */
 #define LRU_MAX 0x7ffe
 /*
- * Set in the LRU timestamp of a "guest", a connection over the flow limit. The bit makes guests look newer than
- * half-open flows, which are therefore evicted first.
+ * Ensures that half-open flows are evicted before "guests": working connections that exceed the flow limit. The lowest
+ * LRU timestamp is evicted first, so a guest's timestamp gets this high bit.
  */
 #define LRU_GUEST 0x8000
 #define LRU_NEVER 0xffff
@@ -178,7 +178,7 @@ static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, co
 		bucket->tag[second] = TAG_V6_ADDRESSES;
 	}
 	lru_touch(bucket, way, entry->flow.state);
-	/* The first 8 bytes mark the slot as used. Writing them after the body hides partial records from readers. */
+	/* Write the record's first 8 bytes last. They mark the slot as used, so readers never see a partial record. */
 	__sync_lock_test_and_set((__u64 *)flow, flow_word(&entry->flow));
 	/*
 	 * Another CPU may have chosen the same slot for its own flow. That CPU will see that this counter has changed,

@@ -73,8 +73,8 @@ static __always_inline void ends_from_entry(struct flow_ends *ends, const struct
 }
 
 /*
- * Whether this connection attempt was recently counted as failed. Recent failures are kept in a cache. A flood can
- * overwrite a cache entry, but the only harm is that a failure is counted twice.
+ * Whether this connection attempt has already been counted as failed, according to a cache of recent failures. A flood
+ * can push an attempt out of the cache. The only harm is that the attempt may be counted again.
  */
 static __always_inline bool is_repeated_failure(const struct flow_entry *entry, __u32 attempt,
 						const struct settings *settings)

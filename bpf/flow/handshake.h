@@ -22,7 +22,10 @@ static __always_inline void entry_note_syn_ack(struct flow_entry *entry)
 	entry_apply(entry, ON_SYN_ACK, 0);
 }
 
-/* Whether a client's packet acknowledges the target's SYN-ACK. Allows 64 KiB of slack for TCP Fast Open data. */
+/*
+ * Whether a client's packet acknowledges the target's SYN-ACK. With TCP Fast Open, the target may already have sent
+ * data, so the packet may also acknowledge up to 64 KiB after the SYN-ACK.
+ */
 static __always_inline bool acknowledges_syn_ack(hook_context *context, const struct packet *packet,
 						 const struct flow *flow)
 {

@@ -50,8 +50,9 @@ static __always_inline bool has_had_peer(void)
 }
 
 /*
- * A connection's packets can arrive before a peer has replicated the flow to this node. So drop an unknown connection's
- * packets for one second before resetting it. If too many connections are already waiting like this, reset it at once.
+ * Delays the reset of an unknown connection by one second, because a peer may be about to replicate its flow to this
+ * node. Until then, the connection's packets are dropped. If too many connections are already waiting, there is no
+ * delay.
  */
 __noinline int wait_for_replica(struct scratch *scratch)
 {

@@ -109,8 +109,8 @@ __noinline int flow_search(struct flow_entry *entry, enum direction direction, _
 			break;
 	}
 	/*
-	 * entry->states caches the states of this client's flows. Reset it, because another CPU may have changed those
-	 * flows.
+	 * entry->states is a cached hint that lets lookups skip the search. Discard the hint after a miss, because
+	 * another CPU may have changed this client's flows since the hint was computed.
 	 */
 	entry->states = ANY_STATE;
 	return NO_FLOW;
@@ -167,8 +167,8 @@ static __always_inline bool match_short_key(struct found_flow *found, struct flo
 		return false;
 	end = word_at(found->flow, offsetof(struct flow, vip));
 	/*
-	 * When looking up a reply, skip full NAT and DSR flows (flow->source != 0). Full NAT replies have their own
-	 * lookup, and DSR replies bypass this host.
+	 * Only plain NAT flows (flow->source == 0) can match a reply here. Full NAT replies are looked up by their NAT
+	 * port instead, and DSR replies bypass this host.
 	 */
 	if (direction == DIRECTION_REPLY && found->flow->source)
 		return false;
@@ -198,7 +198,7 @@ static __always_inline bool flow_find_fast(struct found_flow *found, struct flow
 	 */
 	way = second_way(found->id, expected);
 	found->id = flow_id(found->id >> WAY_BITS, way);
-	/* Prefetch only for IPv6, because IPv6 lookups more often have to search the whole bucket. */
+	/* Prefetch the bucket in case this slot misses too. That is common enough to pay off only for IPv6. */
 	if (expected == FAMILY_V6)
 		bucket_prefetch(bucket, way, FAMILY_V6);
 	return match_short_key(found, &bucket->flows[way], key, direction) && state_of(found->word) != FLOW_REPLACED;

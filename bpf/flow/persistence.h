@@ -17,10 +17,10 @@
  */
 #define LEASE_SECONDS 6
 /*
- * A periodic scan of the flow table renews the session persistence entries of open flows. An entry must not expire
- * before the scan returns to it, so each entry's lifetime is extended by the duration of one scan.
+ * The assumed minimum speed of the periodic flow table scan, in buckets per second.
  *
- * To estimate that duration, Weir assumes that the scan covers at least this many buckets per second.
+ * The scan renews the session persistence entries of open flows, and takes longer in a large table. So each entry's
+ * lifetime is extended by the estimated duration of one scan.
  */
 #define LEASE_BUCKETS 50000
 
@@ -71,10 +71,10 @@ __noinline int persistence_note(__u32 id)
 		     is_later = (__s32)(latest.since - stored->since) > 0;
 
 		/*
-		 * If the client's entry already points to this flow's target, just extend its lifetime.
-		 *
-		 * Also extend an entry that an operator cleared (family 0) after this flow began. The cleared entry
-		 * must outlive the flow, or the flow would bind the client to the old target again.
+		 * Keep the client's entry, and just extend its lifetime, in two cases:
+		 * - The entry already points to this flow's target.
+		 * - An operator has cleared the entry since this flow began. The entry is then a tombstone (family 0),
+		 *   which stops this flow from restoring the old target. It must last as long as the flow.
 		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)

@@ -206,8 +206,10 @@ __noinline int port_search(struct port_key *key)
 #define TIME_WAIT_SECONDS 120 /* TIME-WAIT lasts 60 s on Linux and the BSDs, and 120 s on Windows */
 
 /*
- * Returns the current time in ticks of TIME_WAIT_TICK_SECONDS. The value wraps after about two hours. A long-unused
- * port may then briefly appear to be in TIME-WAIT again.
+ * The clock for the TIME-WAIT timestamps of NAT ports, in ticks of TIME_WAIT_TICK_SECONDS.
+ *
+ * The clock wraps after about two hours. An old timestamp then looks recent again, so a free port is briefly mistaken
+ * for one in TIME-WAIT.
  */
 static __always_inline __u32 time_wait_clock(const struct settings *settings)
 {
@@ -298,8 +300,8 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 	if (!key || !set)
 		return NO_SLOT;
 	/*
-	 * The reservation counter must be read before the search. The CPU could reorder a plain load, so use a
-	 * compare-and-swap.
+	 * Save the reservation counter before searching, so that slot_reserve() can detect a race with another CPU.
+	 * This compare-and-swap changes nothing: it is just a read that the CPU cannot move after the search.
 	 */
 	reservations = __sync_val_compare_and_swap(&set->reservations, 0, 0);
 	position = port_search(key);
@@ -325,8 +327,9 @@ static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home,
 	reservations = READ_ONCE(set->reservations);
 	set = load_after(reservations, set);
 	/*
-	 * After this branch-free loop, "found" is 0 for no match, 0x100 + index for one match, and at least 0x200 for
-	 * several.
+	 * Find the slots that already hold this port, without branches. "found" packs two results:
+	 * - Bits 8 and up count the matching slots.
+	 * - The low byte is the slot's index, if exactly one slot matches.
 	 */
 #pragma unroll
 	for (int i = 0; i < PORT_SLOTS; i++) {

@@ -28,8 +28,10 @@ static __always_inline void probe_inherited(struct flow *flow)
 }
 
 /*
- * Called on a FIN or an RST. If we took the flow over from another node, we may have missed an earlier FIN. So send
- * keepalive probes again, to find out whether the connection is still open.
+ * Restarts the keepalive probes of a flow that was taken over from a peer. Called when one end sends a FIN or an RST.
+ *
+ * The other end may have closed before the takeover, unseen by this node. The probes reveal whether the connection is
+ * now fully closed.
  */
 static __always_inline void probe_again_if_inherited(struct flow *flow)
 {

@@ -68,8 +68,8 @@ static __always_inline bool record_peek(struct flow_entry *entry, enum direction
 }
 
 /*
- * Like record_read(), but for UDP that is balanced per datagram. The caller must set the entry's target first.
- * Overwrites the entry's hash.
+ * Like record_read(), but for UDP that is balanced per datagram. Such flows are hashed by both client and target, so
+ * the caller must set the entry's target first. The new hash replaces entry->home.
  */
 static __always_inline bool record_read_per_datagram(struct flow_entry *entry, enum direction direction)
 {
@@ -80,8 +80,8 @@ static __always_inline bool record_read_per_datagram(struct flow_entry *entry, e
 }
 
 /*
- * Replaces a record's first 8 bytes, which hold its state. Call this after writing the other fields, because other CPUs
- * read the state first. The caller must hold the bucket's lock.
+ * Publishes a record's new state by replacing its first 8 bytes. Write the other fields first, so that a lock-free
+ * reader never sees the new state with old fields. The caller must hold the bucket's lock.
  */
 static __always_inline void record_set_state(struct flow_bucket *bucket, __u64 way, __u64 word)
 {
@@ -347,15 +347,14 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 	return false;
 }
 
-/*
- * Returns the states to search when checking a new flow for duplicates. A confirmed TCP flow does not count as a
- * duplicate, because it may be an old connection whose port the client is reusing.
- */
+/* Returns the states in which an existing flow with the same key makes a new flow a duplicate. */
 static __always_inline __u32 existing_states(const struct flow *flow)
 {
 	/*
-	 * Another CPU may have just created and confirmed the same UDP flow, so include confirmed flows for UDP. A
-	 * duplicate flow could get a different target or source port.
+	 * UDP: a confirmed flow is a duplicate, because another CPU may have just created and confirmed it. Inserting a
+	 * second copy could give the client a different target or source port.
+	 *
+	 * TCP: ignore confirmed flows, because the client may be reusing the port of an old connection.
 	 */
 	return flow->protocol == IPPROTO_UDP ? HALF_OPEN | CONFIRMED : HALF_OPEN;
 }
@@ -363,10 +362,10 @@ static __always_inline __u32 existing_states(const struct flow *flow)
 #define INSERT_TRIES 16 /* a try fails only if another CPU has changed the same bucket meanwhile */
 
 /*
- * Adds a flow to the table if it is absent.
- *
- * Keep the duplicate check between vacancy_find() and record_put(). If another CPU inserts the same flow between those
- * calls, record_put() fails, and the next try finds the duplicate.
+ * Adds a flow to the table if it is absent. The order of the steps stops two CPUs from adding the same flow:
+ * 1. vacancy_find() chooses a slot, and saves the bucket's insertion count.
+ * 2. A lookup checks whether the flow exists already.
+ * 3. record_put() stores the flow only if the count is unchanged. Otherwise the steps are repeated.
  */
 __noinline enum insert_result record_insert(struct flow_entry *entry)
 {

@@ -61,11 +61,12 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	const struct flow *flow = &scratch->entry.flow;
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
-	/* Whether a half-open flow lives until the client's second SYN retransmission, at 3 s. */
+	/* Clients retransmit a SYN at 1 s and at 3 s. Weir can wait for the latter only if the flow lives that long. */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	/*
-	 * Clients retransmit a SYN at 1 s and at 3 s. The normal timeout of 0.5 s switches targets at 1 s. With session
-	 * persistence, the first target gets 1.5 s and thus a second chance, but only if has_time is true.
+	 * Weir replaces a silent target when the client retransmits its SYN. The timeout selects the retransmission:
+	 * - 0.5 s selects the first one, sent at 1 s. This is the default.
+	 * - 1.5 s selects the second one, sent at 3 s. This gives a persistent session's target a second chance.
 	 */
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
 
@@ -90,8 +91,8 @@ static __always_inline struct saved_syn *saved_syn_of(const struct flow_entry *e
 }
 
 /*
- * Returns the initial value for a saved SYN's checksum. The value depends on the flow, so the checksum fails if another
- * flow has overwritten the slot with its own SYN.
+ * Returns a per-flow seed for the checksum of a saved SYN. Flows share the slots of the SYN cache, so one flow can
+ * overwrite another's SYN. With this seed, another flow's SYN fails the checksum and is not sent by mistake.
  */
 static __always_inline __u32 saved_syn_seed(const struct flow_entry *entry)
 {

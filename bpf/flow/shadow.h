@@ -46,13 +46,13 @@ __noinline bool shadow_resolve_target(struct flow_entry *entry)
 	__builtin_memcpy(key.address, entry->addresses.target, sizeof(key.address));
 	index = bpf_map_lookup_elem(&target_indices, &key);
 	/*
-	 * A flow from VIP:80 to 10.0.0.1:80 can match two configured targets: "10.0.0.1:80" and the portless
-	 * "10.0.0.1:any". If both exist, choose the portless target only if the listener has several ports and
-	 * preserves the destination port.
+	 * A target can be configured without a port, and then uses the port that the client connected to. So if the
+	 * flow's target port equals its VIP port, also look for such a target. It is stored with port 0.
 	 */
 	if (key.port == entry->flow.vip_port && may_be_in_range(key.port)) {
 		key.port = 0;
 		portless = bpf_map_lookup_elem(&target_indices, &key);
+		/* If both targets exist, use the exact port, unless this is a multi-port listener that keeps ports. */
 		if (portless && (!index || listener_keeps_port(entry)))
 			index = portless;
 	}

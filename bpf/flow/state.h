@@ -173,8 +173,8 @@ static __always_inline bool is_open(const struct flow *flow, __u64 word)
 }
 
 /*
- * Whether the client has sent a FIN on a direct server return flow. The target may keep sending for a long time. This
- * host cannot see when the target stops, because the replies bypass it.
+ * Whether a flow that looks closed may still carry data from the target. In direct server return, Weir sees no replies,
+ * so it treats the client's FIN as closing both directions. The target may in fact keep sending for a long time.
  */
 static __always_inline bool is_closed_unseen(const struct flow *flow, __u64 word)
 {
@@ -211,8 +211,8 @@ static __always_inline void account_change(__u32 id, struct flow *flow, __u8 fro
 	int activated, ports;
 
 	/*
-	 * To save BPF stack space, force "event" and "clears_totals" to be computed here. Otherwise the compiler keeps
-	 * their inputs on the stack.
+	 * These barriers save BPF stack space. Without them, the compiler delays computing the two values, and keeps
+	 * all of their inputs on the stack until then.
 	 */
 	barrier_var(event);
 	barrier_var(clears_totals);
@@ -250,7 +250,10 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 		next = flow_next(current, event, added);
 		if (next == current || !same_client(current, word) || !is_in(CONFIRMED | REPLACED, state_of(current)))
 			break;
-		/* Update the timestamp first, or the expiry timer could mark the flow idle again. */
+		/*
+		 * Refresh the timestamp before reactivating an idle flow. Otherwise the expiry timer could see an
+		 * active flow with an old timestamp, and mark it idle again.
+		 */
 		if (event == ON_ACTIVE)
 			flow->seen = jiffies();
 		if (__sync_val_compare_and_swap((__u64 *)flow, current, next) == current)
@@ -263,7 +266,8 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 /*
  * Applies an event to a confirmed flow. Returns the old state, or FLOW_NONE if nothing changed.
  *
- * "word" identifies the client. If the record now belongs to another client, the event is ignored.
+ * "word" is the caller's copy of the record's first 8 bytes, which include the client's address and port. If the record
+ * has since been reused for another client, the event is ignored.
  */
 __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event event, __u32 added)
 {
@@ -327,8 +331,8 @@ __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 }
 
 /*
- * Whether Weir resets this flow when it is idle. A flow just taken over from a peer (FLOW_PROMOTED) is exempt, because
- * its traffic may still be going through that peer.
+ * Whether Weir resets this flow when it is idle. A flow just taken over from a peer (FLOW_PROMOTED) is never reset: it
+ * can look idle here while its packets still go through the peer.
  */
 static __always_inline bool resets_when_idle(const struct flow *flow, const struct settings *settings)
 {

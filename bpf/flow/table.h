@@ -39,8 +39,8 @@
 /*
  * Hashes a client's address and port to a position in the flow table. Keep in sync with FlowBuckets in Java.
  *
- * "salt" is normally 0. With :per-datagram, one client port has a flow to each target, so a hash of the target is
- * passed to spread those flows over several buckets.
+ * "salt" is 0 except with :per-datagram. In that mode, one client port has a flow to every target, and all of those
+ * flows would land in one bucket. To spread them out, the caller passes a hash of the target as the salt.
  */
 static __always_inline struct flow_home flow_home(const struct settings *settings, __u64 salt, __u8 family,
 						  const __be32 *client, __be16 port, __u8 protocol)
@@ -182,8 +182,8 @@ static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16
 	__u64 ways = 0;
 
 	/*
-	 * For speed, compare four tags at once. This can give a false match in the slot after a true match, so the
-	 * result lists only candidates.
+	 * For speed, compare four 16-bit tags at once, with one 64-bit subtraction. A matching tag causes a borrow from
+	 * the next tag, which can then appear to match too. So the result lists only candidates.
 	 */
 #pragma unroll
 	for (int i = 0; i < 8; i++) {
@@ -205,7 +205,10 @@ static __always_inline __u64 first_way(__u64 ways)
 	below -= below >> 1 & 0x5555555555555555ULL;
 	below = (below & 0x3333333333333333ULL) + (below >> 2 & 0x3333333333333333ULL);
 	bit = ((below + (below >> 4)) & 0x0f0f0f0f0f0f0f0fULL) * 0x0101010101010101ULL >> 56;
-	/* Convert the bit number back to a slot number. In the mask, slot p has bit 16 * (p % 4) + p / 4. */
+	/*
+	 * Convert the bit number to a slot number. tagged_ways() compares the slots in groups of four. "bit & 7" is the
+	 * group, and "bit >> 4" is the position within the group.
+	 */
 	return way_of((bit & 7) * 4 + (bit >> 4));
 }
 

@@ -52,7 +52,8 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 /*
  * Adds "delta" to skb->csum, the checksum that the NIC computed over the whole packet (CHECKSUM_COMPLETE).
  *
- * Do not call this for changes that cancel out, such as a new IPv4 address and the matching IPv4 header checksum.
+ * Call this only if the sum of the packet's bytes has changed. For example, replacing an IPv4 address leaves the sum
+ * unchanged, because the IPv4 header checksum changes by the opposite amount.
  */
 static __always_inline void hook_update_checksum(hook_context *context, __u32 delta);
 

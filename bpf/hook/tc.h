@@ -74,8 +74,8 @@ __noinline int fix_checksum(hook_context *context, struct packet *packet, __u32 
 	    bpf_l4_csum_replace(context, offset, 0, header_delta, flags))
 		return 0;
 	/*
-	 * In IPv4, the new header checksum cancels out the address change in skb->csum. IPv6 has no header checksum, so
-	 * adjust skb->csum by hand.
+	 * skb->csum is the kernel's sum over the whole packet, so it must reflect the new addresses. IPv4 needs no
+	 * update, because its header checksum changes by the opposite amount. IPv6 has no header checksum.
 	 */
 	if (v6)
 		hook_update_checksum(context, address_delta);
@@ -110,11 +110,12 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 	if (options && bpf_skb_adjust_room(context, -options, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO))
 		return false;
 	/*
-	 * Zero the old IP header to remove it from skb->csum. IPv4 needs this only if options were removed above,
-	 * because an unmodified IPv4 header already sums to zero.
+	 * Subtract the old IP header from skb->csum, the kernel's sum over the whole packet. BPF_F_RECOMPUTE_CSUM
+	 * subtracts any bytes that are overwritten, so overwrite the header with zeros.
 	 */
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :
+		    /* An intact IPv4 header sums to zero. Subtract it only if its options were removed above. */
 		    options &&
 			    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct iphdr), BPF_F_RECOMPUTE_CSUM))
 		return false;
@@ -157,7 +158,8 @@ __noinline enum step tc_translate(hook_context *context, struct scratch *scratch
 		return STEP_FRAGMENT;
 	if (scratch->rewrite.mode & MODE_CROSS_FAMILY && !is_drop(obstacle) && !prepare_other_family(context, packet))
 		return refuse(scratch, REASON_UNTRANSLATABLE);
-	if (obstacle != REASON_REPLY_BY_STACK) /* avoid counting a reply both here and at egress */
+	/* A reply that is left to the kernel's stack will reach the egress hook, and is counted there. */
+	if (obstacle != REASON_REPLY_BY_STACK)
 		count_packet(scratch, settings);
 	if (is_drop(obstacle) || stays_untranslated(obstacle))
 		return refuse(scratch, obstacle);

@@ -23,8 +23,8 @@
 #include "select/listener.h"
 
 /*
- * The assumed size of the initial TCP window, in bytes. Any client segment within this window completes the handshake,
- * because the client's first ACK may have been lost.
+ * The assumed size of the initial TCP window, in bytes. The last ACK of a handshake can get lost. So Weir also accepts
+ * a later client segment in its place, if the segment starts within this many bytes of the SYN.
  */
 #define FIRST_WINDOW 65536
 
@@ -46,11 +46,12 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * A client may connect from one port to two VIPs, and get the same target twice. With SOURCE_VIP, lookups
-	 * compare the VIPs too, so the two flows do not count as duplicates.
+	 * Allow one client port to reach the same target through two VIPs. Two flows with the same client and target
+	 * normally count as duplicates. SOURCE_VIP makes the duplicate check compare their VIPs too.
 	 */
 	flow->source = SOURCE_VIP;
-	flow->answered = ANSWERED_UNPROVEN; /* DSR replies bypass Weir, so the target may have answered */
+	/* DSR replies bypass Weir, so Weir can never tell whether the target has answered. */
+	flow->answered = ANSWERED_UNPROVEN;
 	flow->syn_time = 0;
 	if (tcp && flow->state == FLOW_SYN_SENT)
 		flow->acknowledgment = bpf_ntohl(tcp->seq) + 1;

@@ -54,9 +54,11 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * A target on this host needs no source NAT, unless the client has the target's IP address. After a VIP
-	 * failover, that client's packets would go to the peer and come back here. Without source NAT, the kernel would
-	 * see its own source address on them, and drop them as spoofed.
+	 * A target on this host, with the client's IP version, normally needs no source NAT. The exception is a client
+	 * with the same address as the target. Without source NAT, a failover would break its connection:
+	 * 1. The VIP moves to a peer, so the client's packets now go to the peer.
+	 * 2. The peer forwards them back to this host, where the target runs.
+	 * 3. This host's kernel sees its own address as their source, and drops them as spoofed.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
 		/* A loopback client's packets never leave this host, so that client needs no source NAT. */
@@ -65,8 +67,9 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 }
 
 /*
- * Finds a VIP with the same IP version and subnet as the target, for use in source NAT. Returns its index, or
- * SOURCE_NONE. Only the first VIP of that version is tried.
+ * Chooses a NAT source address for a flow between IPv4 and IPv6. The only candidate is the listener's first VIP of the
+ * target's IP version. Returns that VIP's index in the map "sources" if the VIP is in the target's subnet, and
+ * otherwise SOURCE_NONE.
  */
 static __always_inline __u8 vip_for_other_family(const struct service *service, const struct target *target)
 {
@@ -108,8 +111,10 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 }
 
 /*
- * Builds the flow table key for a reply in full NAT. The key needs the client's address, which the reply lacks. So the
- * address is copied from the flow that uses the reply's NAT port. Returns false if there is no such flow.
+ * Builds the flow table key for a reply in full NAT. Returns false if no flow uses the reply's NAT port.
+ *
+ * The flow table is keyed by client address, but a full NAT reply does not contain that address. So this function finds
+ * the flow by its NAT port, and copies the client address from there.
  *
  * No lock is needed: if another CPU removes the flow meanwhile, the key just matches nothing.
  */
@@ -139,8 +144,8 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
 	/*
-	 * A reply lookup needs the VIP only if it is also the NAT source address (SOURCE_VIP). In that case, the
-	 * reply is addressed to the VIP.
+	 * If the flow uses the VIP as its NAT source address, the reply's destination is the VIP. For all other flows,
+	 * a reply lookup ignores the VIP that is set here.
 	 */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;
@@ -183,20 +188,20 @@ static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const
 }
 
 /*
- * Lets a half-open flow survive one RST from its client. Returns true if the flow is kept.
+ * Lets a half-open flow survive one RST from its client, and returns true if the flow is kept. This lets a client
+ * connect even if the target still has a stale connection from the same NAT port:
  *
- * An RST does not always mean that the client has given up. If the target has a stale connection from the same NAT
- * port, it answers the SYN with a plain ACK. The client then sends an RST, and repeats its SYN.
+ * 1. The client sends a SYN.
+ * 2. The target answers with a plain ACK for the stale connection.
+ * 3. The client rejects that ACK with an RST, which closes the stale connection.
+ * 4. The client repeats its SYN, and the target accepts it.
  */
 static __always_inline bool full_nat_outlives_reset(const struct packet *packet, struct flow_entry *entry)
 {
 	if (!is_full_nat(&entry->flow) || !(packet->tcp_flags & TCP_RST) || entry->flow.state != FLOW_SYN_SENT ||
 	    entry->flow.answered & ANSWERED_RESET)
 		return false;
-	/*
-	 * Keep the flow, so that the client's next SYN uses the same NAT port. By then, this RST will have closed the
-	 * stale connection on the target.
-	 */
+	/* This RST frees the NAT port on the target. Keep the flow, so that the client's next SYN uses that port. */
 	entry->flow.answered |= ANSWERED_RESET;
 	record_write(entry, HALF_OPEN);
 	return true;
