@@ -187,8 +187,8 @@ static __always_inline bool found_is_unchanged(const struct found_flow *found, _
 	const struct flow *flow = found->flow;
 
 	/*
-	 * An arm64 CPU may reorder reads, but flow_is_unchanged() must run after all reads of the flow. Adding these
-	 * fields to its argument makes the CPU read them first.
+	 * An arm64 CPU may reorder reads. Adding these fields to "digest" makes the CPU read them before
+	 * flow_is_unchanged() checks the record.
 	 *
 	 * The caller's earlier reads of the same fields are covered too: reads of one address always stay in order.
 	 */
@@ -214,8 +214,8 @@ static __always_inline int forward_by_mac(hook_context *context, struct packet *
 /*
  * Returns a dummy value that depends on a tunnel's outer addresses, for use as a read barrier.
  *
- * The addresses come from the flow record without a lock, so flow_is_unchanged() must validate the record afterwards.
- * Passing it this value stops the CPU from running that validation early.
+ * The addresses come from the flow record without a lock. Pass the value to flow_is_unchanged(), so that the CPU reads
+ * the addresses before it validates the record.
  */
 static __always_inline __u32 outer_address_digest(const void *frame, enum family family)
 {

@@ -127,8 +127,8 @@ __noinline bool accept_syn_ack(hook_context *context, __u32 id, __u64 word, __u3
 	    counters->hop.interface != context->ingress_ifindex)
 		return false;
 	/*
-	 * In plain NAT, two flows from one client port to the same target get identical replies. So if this client
-	 * port may have a second flow, let the slow path choose between them.
+	 * In plain NAT, a reply can match more than one flow from the same client port. If this port may have a second
+	 * flow, let the slow path choose.
 	 */
 	if (!mode_translates_source(read.flow) && !is_sole_record(&read, id))
 		return false;

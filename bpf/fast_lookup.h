@@ -17,8 +17,8 @@ static __always_inline void reread(struct packet *packet, const void *frame)
 }
 
 /*
- * settings.cross_family_listeners is a 64-bit hashed bitmap that hints which IPv4 listeners have IPv6 targets. Returns
- * the bit for this packet's destination address and port.
+ * Returns the bit in settings.cross_family_listeners for this packet's destination address and port. That bitmap shows
+ * which IPv4 listeners may have IPv6 targets.
  */
 static __always_inline __u64 cross_family_bit(const struct packet *packet)
 {

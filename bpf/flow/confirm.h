@@ -167,7 +167,7 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 	if (is_full(expiry, settings) || (is_forgeable(&entry->flow) && entry->flow.state != FLOW_SHADOWED &&
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
-	/* Skip the search for conflicts if the earlier lookup saw just one, half-open flow from this client port. */
+	/* No conflict is possible if the only flow from this client address and port is half-open. */
 	if (entry->states == HALF_OPEN)
 		return CONFIRM_DONE;
 	return resolve_conflicts(entry);

@@ -157,8 +157,8 @@ static __always_inline bool matches_direct_connection(hook_context *context, str
 }
 
 /*
- * Whether a target's reply belongs to a direct connection, which the client made without the VIP. Use this for a reply
- * that also matches a handshake through the VIP.
+ * Whether a target's reply belongs to a direct connection, which the client made without the VIP. Call this only for a
+ * SYN-ACK, or while the connection through the VIP is still in its handshake.
  */
 __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 {

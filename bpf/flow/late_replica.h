@@ -50,9 +50,9 @@ static __always_inline bool has_had_peer(void)
 }
 
 /*
- * Delays the reset of an unknown connection by one second, because a peer may be about to replicate its flow to this
- * node. Until then, the connection's packets are dropped. If too many connections are already waiting, there is no
- * delay.
+ * Delays the reset of an unknown connection by one second, because a peer may be about to replicate the flow to this
+ * node. During that second, the connection's packets are dropped. If too many connections are already waiting, the
+ * connection is reset at once.
  */
 __noinline int wait_for_replica(struct scratch *scratch)
 {

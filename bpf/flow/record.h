@@ -347,12 +347,12 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 	return false;
 }
 
-/* Returns the states in which an existing flow with the same key makes a new flow a duplicate. */
+/* Returns the states to search when checking whether a new flow is a duplicate. */
 static __always_inline __u32 existing_states(const struct flow *flow)
 {
 	/*
-	 * UDP: a confirmed flow is a duplicate, because another CPU may have just created and confirmed it. Inserting a
-	 * second copy could give the client a different target or source port.
+	 * UDP: search confirmed flows too, because another CPU may have just created and confirmed this flow. A second
+	 * copy could give the client a different target or source port.
 	 *
 	 * TCP: ignore confirmed flows, because the client may be reusing the port of an old connection.
 	 */

@@ -61,12 +61,13 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	const struct flow *flow = &scratch->entry.flow;
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
-	/* Clients retransmit a SYN at 1 s and at 3 s. Weir can wait for the latter only if the flow lives that long. */
+	/* Whether a half-open flow lives until the client's second SYN retransmission, at 3 s. */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	/*
-	 * Weir replaces a silent target when the client retransmits its SYN. The timeout selects the retransmission:
-	 * - 0.5 s selects the first one, sent at 1 s. This is the default.
-	 * - 1.5 s selects the second one, sent at 3 s. This gives a persistent session's target a second chance.
+	 * If a target is silent, Weir switches targets when the client retransmits its SYN:
+	 * - The normal timeout is 0.5 s, so Weir switches at the first retransmission (1 s).
+	 * - With session persistence, the first target gets 1.5 s, so Weir switches at the second retransmission (3 s).
+	 *   This requires has_time.
 	 */
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
 

@@ -52,7 +52,10 @@ __noinline bool shadow_resolve_target(struct flow_entry *entry)
 	if (key.port == entry->flow.vip_port && may_be_in_range(key.port)) {
 		key.port = 0;
 		portless = bpf_map_lookup_elem(&target_indices, &key);
-		/* If both targets exist, use the exact port, unless this is a multi-port listener that keeps ports. */
+		/*
+		 * If both targets exist, choose the portless target only if the listener has several ports and
+		 * preserves the destination port.
+		 */
 		if (portless && (!index || listener_keeps_port(entry)))
 			index = portless;
 	}

@@ -54,8 +54,8 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * A target on this host, with the client's IP version, normally needs no source NAT. The exception is a client
-	 * with the same address as the target. Without source NAT, a failover would break its connection:
+	 * A target on this host normally needs no source NAT if it has the client's IP version. The exception is a
+	 * client with the same address as the target. Without source NAT, a failover would break its connection:
 	 * 1. The VIP moves to a peer, so the client's packets now go to the peer.
 	 * 2. The peer forwards them back to this host, where the target runs.
 	 * 3. This host's kernel sees its own address as their source, and drops them as spoofed.
@@ -67,9 +67,9 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 }
 
 /*
- * Chooses a NAT source address for a flow between IPv4 and IPv6. The only candidate is the listener's first VIP of the
- * target's IP version. Returns that VIP's index in the map "sources" if the VIP is in the target's subnet, and
- * otherwise SOURCE_NONE.
+ * Finds a VIP to use as the NAT source address of a flow between IPv4 and IPv6. Only the proxy's first VIP of the
+ * target's IP version is tried. It must be in the target's subnet. Returns its index in the map "sources", or
+ * SOURCE_NONE.
  */
 static __always_inline __u8 vip_for_other_family(const struct service *service, const struct target *target)
 {
