@@ -19,14 +19,12 @@
 #include "output/obstacle.h"
 
 /*
- * Whether a stored flow still matches the one that Weir would create now.
- *
- * Compares the NAT source address rather than its index (flow.source), because different indices can refer to the same
- * address.
+ * Whether a stored flow still matches the one that Weir would create now. A reload, or a change of this host's address,
+ * can make a stored flow outdated.
  */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {
-	/* A stored flow can become outdated after a reload, or when this host's address changes. */
+	/* flow.source is only an index, and two indices can name the same NAT address. So compare the addresses. */
 	return stored->target == fresh->target && stored->mode == fresh->mode &&
 	       flow_proxy(stored) == flow_proxy(fresh) &&
 	       (!(fresh->mode & MODE_HOST_SOURCE) || source_word(stored) == source_word(fresh));
@@ -63,7 +61,10 @@ static __always_inline enum step insert_datagram_record(struct flow_entry *entry
 	/* A reply must match only one record, so remove any old record with the same reply addresses and ports. */
 	if (id >= 0)
 		remove_duplicate(id, flow_word(&entry->flow));
-	/* Forward the datagram even if its record conflicts with an ordinary UDP flow. Replies then match that flow. */
+	/*
+	 * The insertion fails if an ordinary UDP flow has the same addresses and ports. Forward the datagram
+	 * anyway in that case, because the existing flow will translate the replies.
+	 */
 	return record_insert(entry) == INSERT_NO_SPACE ? STEP_REFUSE : STEP_TRANSLATE;
 }
 
@@ -94,8 +95,8 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 	pool_commit(&scratch->packet, &scratch->service, &scratch->choice, entry->flow.target);
 
 	/*
-	 * This datagram will be fragmented, and the fragments come through here again. Return early, so that the rate
-	 * limits below do not count the datagram twice.
+	 * Skip the rate limits for a datagram that Weir is about to fragment. Its fragments will pass through this
+	 * function again, and the datagram is counted then.
 	 */
 	if (entry->flow.mode & (MODE_FULL_NAT | MODE_DSR) &&
 	    obstacle_without_stack(&scratch->packet, &scratch->rewrite) == REASON_FRAGMENTED)

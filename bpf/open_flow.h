@@ -93,12 +93,7 @@ static __always_inline enum insert_result half_open_insert(struct flow_entry *en
 	return INSERT_DONE;
 }
 
-/*
- * Tries to assign the flow to target "index", and returns true if there is a conflict.
- *
- * For example, the same client port may already be connected to that target through another VIP. The replies of the two
- * flows would then look identical.
- */
+/* Tries to assign the flow to target "index". Returns true if the flow cannot use that target. */
 static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 index)
 {
 	struct flow_entry *entry = &scratch->entry;
@@ -110,6 +105,10 @@ static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 
 	    !mode_can_answer(scratch->service.flags, target, entry->addresses.client))
 		return true;
 	entry_assign(entry, index, target);
+	/*
+	 * The same client port may already be connected to this target through another VIP. A target's replies do not
+	 * contain the VIP, so Weir could not tell the two flows' replies apart.
+	 */
 	id = flow_find(entry, DIRECTION_REPLY, STATE(FLOW_ESTABLISHED));
 	other = id < 0 ? NULL : flow_at(id);
 	return other && !(other->vip == entry->flow.vip && other->vip_port == entry->flow.vip_port);
@@ -151,8 +150,11 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 	if (served && !taken && !(entry->flow.answered & ANSWERED_DIRECT) && !is_retry_due(scratch, settings))
 		return STEP_TRACK_UNCONFIRMED_REQUEST;
 	/*
-	 * Decide whether to refuse the packet if no other target is available. Ignore ANSWERED_DIRECT here: the
-	 * client's conflicting direct connection to this target may have ended by now.
+	 * Choose the fallback in case no other target is available: REASON_NONE keeps the current target, and any other
+	 * reason refuses the packet.
+	 *
+	 * ANSWERED_DIRECT is no reason to refuse. It means that this client port had a connection to the target that
+	 * bypassed the VIP, but that connection may have ended by now.
 	 */
 	scratch->reason = taken ? REASON_REPLY_TAKEN : served || !is_syn(packet) ? REASON_NONE : REASON_NO_TARGET;
 	if (movable)
@@ -184,7 +186,8 @@ static __always_inline enum step refuse_opening(struct scratch *scratch, enum re
 /*
  * Creates a half-open flow from scratch->entry.
  *
- * Conflicts with established flows are detected later. Checking here would cost a lookup for every SYN of a flood.
+ * An established flow may already connect the same client port to the same target. Weir detects that conflict later,
+ * because checking here would cost a lookup for every SYN of a flood.
  */
 __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 {
@@ -271,7 +274,10 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 	return false;
 }
 
-/* Called when no target is left to try. From now on, Weir lets the client see that its connection was refused. */
+/*
+ * Stops retrying, because no target is left. During retries, Weir hides the targets' refusals from the client. After
+ * this call, the next refusal is forwarded.
+ */
 static __always_inline void end_retries(struct flow_entry *entry)
 {
 	if (!(entry->flow.answered & ANSWERED_REFUSED))

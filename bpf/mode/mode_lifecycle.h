@@ -244,8 +244,8 @@ static __always_inline bool mode_repeats(const struct flow *opened, const struct
 }
 
 /*
- * Whether the target could mistake this packet for part of an older connection from the same NAT port. If so, the
- * packet must be dropped.
+ * Whether to drop a client's packet because the target has not yet accepted the new connection. The target may still
+ * have a socket for the NAT port's previous connection, and would deliver the packet to that socket.
  */
 static __always_inline bool mode_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {
@@ -292,13 +292,13 @@ static __always_inline bool mode_reply_confirms(hook_context *context, const str
 }
 
 /*
- * Whether the target's packet acknowledges the client's FIN. A new SYN from the client may then replace the flow.
- *
- * Always false for an SNI-routed flow: to replace such a flow, the client must complete a new handshake.
+ * Whether the target's packet acknowledges the client's FIN. Weir uses this to decide when a connection is over, so
+ * that a single SYN from the same client port may replace the flow.
  */
 static __always_inline bool mode_acknowledges_fin(hook_context *context, const struct packet *packet,
 						  const struct flow *flow)
 {
+	/* Exclude SNI-routed flows, which only a complete new handshake may replace. */
 	return !is_spliced(flow) && acknowledges_client_fin(context, packet, flow);
 }
 

@@ -58,8 +58,10 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 }
 
 /*
- * Returns a dummy value computed from the fields that were copied from the flow. Pass it to flow_is_unchanged(). The
- * data dependency acts as a read barrier: the CPU must finish the copy before that check.
+ * Returns the "digest" argument for flow_is_unchanged(). The value itself means nothing.
+ *
+ * "rewrite" is copied from a flow record without a lock, so the caller must check afterwards that the record was not
+ * reused. Passing a value that depends on the copied fields keeps the CPU from running that check too early.
  */
 static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {
@@ -68,15 +70,12 @@ static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 	       rewrite->tunnel.port + rewrite->tunnel.family + rewrite->tunnel.source;
 }
 
-/*
- * Erases TCP options from a SYN. If the mode has MODE_NO_TIMESTAMPS, the timestamp option is erased. If the flow uses
- * the PROXY protocol, the Fast Open option is erased, because it would let the client send data ahead of the PROXY
- * header.
- */
+/* Erases the TCP options that the flow's mode forbids in a SYN. Returns the checksum delta. */
 static __always_inline __u32 mode_translate_syn(hook_context *context, const struct packet *packet, __u8 mode)
 {
 	__u32 delta = mode & MODE_NO_TIMESTAMPS ? option_erase(context, packet->transport, OPTION_TIMESTAMPS) : 0;
 
+	/* TCP Fast Open would let the client send data ahead of the PROXY header. */
 	if (hook_sends_headers() && mode & MODE_PROXY)
 		delta += option_erase(context, packet->transport, OPTION_FAST_OPEN) +
 			 option_erase(context, packet->transport, OPTION_EXPERIMENT);
@@ -163,13 +162,14 @@ static __always_inline bool mode_apply(hook_context *context, struct scratch *sc
 
 /* The following functions are for ICMP errors. */
 
-/*
- * Prepares the translation of an ICMP error. If the error quotes a SYN, the SYN's original sequence number must be
- * restored. Weir had lowered that number to make room for the PROXY header.
- */
+/* Fills in scratch->rewrite for translating an ICMP error. */
 static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum direction direction)
 {
 	mode_rewrite_entry(scratch, direction);
+	/*
+	 * With the PROXY protocol, Weir lowers the sequence number of the client's SYN. An ICMP error contains a copy
+	 * of that SYN, in which the original number must be restored.
+	 */
 	if (scratch->entry.flow.state == FLOW_SYN_SENT)
 		scratch->rewrite.header_shift = header_length(&scratch->entry);
 }
@@ -186,8 +186,8 @@ static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, b
 }
 
 /*
- * Whether ICMP errors for this listener can be forwarded without a flow record. With direct server return they can,
- * because the target is selected by hashing.
+ * Whether Weir can find the target for an ICMP error without a flow record. Direct server return selects targets by
+ * hash, so hashing the packet inside the error finds the same target again.
  */
 static __always_inline bool mode_needs_no_record(const struct service *service)
 {

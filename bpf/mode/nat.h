@@ -11,15 +11,13 @@
 #include "flow/handshake.h"
 #include "packet/rewrite.h"
 
-/*
- * Whether NAT can work between this client and this target. For example, a remote target cannot reply to a client at
- * 127.0.0.1.
- */
+/* Whether this target's replies could reach this client without source NAT. */
 static __always_inline bool nat_can_answer(const struct target *target, const __be32 *client)
 {
 	/*
-	 * If the client and a remote target have the same address, the target sends its replies to itself, and they
-	 * never reach Weir.
+	 * Two combinations fail, because the target would send the replies to its own host:
+	 * - The client has a loopback address, such as 127.0.0.1, and the target is remote.
+	 * - The client and a remote target have the same address.
 	 */
 	return address_is_loopback(target->family, client) ? address_is_loopback(target->family, target->address) :
 							     !same_address(target->address, client);
@@ -64,8 +62,8 @@ static __always_inline void nat_icmp_rewrite(struct rewrite *rewrite, const stru
 }
 
 /*
- * Records a client's FIN on a flow that is not established yet, so that the FIN still counts once the flow is
- * established. Returns true if a FIN was recorded.
+ * Remembers a client's FIN on a connection that Weir first saw mid-stream. Such a flow is not established until the
+ * target replies, and the FIN must not be lost meanwhile. Returns true if a FIN was recorded.
  */
 static __always_inline bool nat_note_early_fin(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry)
@@ -77,17 +75,13 @@ static __always_inline bool nat_note_early_fin(hook_context *context, const stru
 	return true;
 }
 
-/*
- * Handles a client's packet on a half-open flow. Returns true if the flow may now become established. For UDP, this
- * takes at least two packets from the client, as a defense against floods from random addresses.
- *
- * An RST during the handshake removes the flow. If the RST was forged, the client recovers by resending its SYN.
- */
+/* Handles a client's packet on a half-open flow. Returns true if the flow may now become established. */
 static __always_inline bool nat_request_confirms(hook_context *context, const struct packet *packet,
 						 struct flow_entry *entry, const struct settings *settings)
 {
 	const __u8 state = entry->flow.state;
 
+	/* As a defense against floods from random addresses, a UDP client must send at least two packets. */
 	if (is_udp(packet))
 		return state != FLOW_PER_DATAGRAM && (state != FLOW_UDP_NEW || is_a_second_old(&entry->flow, settings));
 	if (nat_note_early_fin(context, packet, entry)) {
@@ -97,6 +91,7 @@ static __always_inline bool nat_request_confirms(hook_context *context, const st
 	if (packet->tcp_flags & TCP_RST) {
 		if (state == FLOW_SYN_RECEIVED)
 			report_failed_flow(entry, FAILURE_INCOMPLETE, REASON_NONE);
+		/* Removing the flow is safe even if the RST is forged: the real client will resend its SYN. */
 		if (is_in(IN_HANDSHAKE, state))
 			record_remove(entry, HALF_OPEN);
 		return false;

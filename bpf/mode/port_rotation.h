@@ -23,13 +23,14 @@
 #include "select/load.h"
 
 /*
- * Converts an offset in the NAT port range to a port in host byte order. Cluster nodes own interleaved ports, so the
- * result is rounded to a port that this node owns. Returns 0 if the rounded port is out of range.
+ * Returns this node's NAT port at or near an offset in the port range, in host byte order. Returns 0 if that port is
+ * outside the range.
  */
 static __always_inline __u32 source_port_at(__u32 offset, const struct settings *settings)
 {
 	__u32 port = wrap_port(settings->ports_first + offset), shares = settings->port_shares;
 
+	/* Round to a port that this node owns. With two nodes, for example, one owns the even ports and one the odd. */
 	if (shares > 1)
 		port += settings->port_share - port % shares;
 	return is_source_port(port, settings) ? port : 0;
@@ -52,25 +53,23 @@ static __always_inline __u32 covering_mask(__u32 number)
 /* A pseudorandom permutation of the range 0 to "last", keyed by "secret". */
 static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 {
+	/* The hash below needs a range whose size is a power of two. 0..mask is the largest one that fits. */
 	const __u32 mask = covering_mask(last + 1) >> 1;
 
-	/*
-	 * Each round shuffles only the numbers 0 to "mask", because the hash needs a power-of-two range. It then maps
-	 * each number n to last - n. This moves the high numbers down, so that the next round shuffles them too.
-	 */
 #pragma unroll
 	for (int round = 0; round < 4; round++) {
 		const __u32 mixed = (number + (secret >> 6 * round)) * 0x9e35 & mask;
 
+		/*
+		 * The hash leaves out the numbers above "mask". Reverse the whole range after each round, so that those
+		 * numbers get their turn in the next round.
+		 */
 		number = last - (number <= mask ? mixed ^ mixed >> (7 - round) : number);
 	}
 	return number;
 }
 
-/*
- * Returns the source port to try first for a new flow, or 0 if it finds none. TCP ports are derived from a counter,
- * which needs no atomic update: if two CPUs propose the same port, only one of them can reserve it.
- */
+/* Returns the source port to try first for a new flow, or 0 if it finds none. */
 static __always_inline __u32 first_source_port(const struct flow *flow, const struct settings *settings)
 {
 	struct load *load = load_of(flow->target);
@@ -84,6 +83,7 @@ static __always_inline __u32 first_source_port(const struct flow *flow, const st
 		load->port_secret = bpf_get_prandom_u32();
 	counter = &load->port_counters[flow->source % PORT_ROTATIONS];
 	position = *counter < last ? *counter + 1 : 0;
+	/* A race is harmless here: if two CPUs propose the same port, only one of them can reserve it. */
 	*counter = position;
 	return source_port_at(shuffle(position, last, load->port_secret + flow->source) * shares, settings);
 }

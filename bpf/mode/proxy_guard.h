@@ -43,8 +43,8 @@
 #define FIN_WAIT_SECONDS 55 /* a target keeps its socket at least this long after its FIN (Linux's default is 60 s) */
 
 /*
- * Before taking over a peer's flow, Weir asks the target whether the connection still exists. It waits at most 1/10 s,
- * because the answer may go to another node.
+ * Wait at most 1/10 s for a target to confirm that a peer's connection still exists; see shadow_awaits_reply(). The
+ * target's answer may be routed to another node, and never arrive here.
  */
 #define GUARD_TIMEOUT_DIVISOR 10
 
@@ -66,18 +66,18 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
 	/*
-	 * A target may close its socket FIN_WAIT_SECONDS after sending a FIN. FLOW_GUEST_CLOSING does not record the
-	 * time of the FIN. Assume the worst case: the target sent it when the flow began.
+	 * In FLOW_GUEST_CLOSING, the target has sent a FIN at an unknown time. Its socket is sure to last only
+	 * FIN_WAIT_SECONDS from then. To be safe, count those seconds from the start of the flow.
 	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
 	/*
-	 * After both ends have sent a FIN, block the client's data in these cases:
-	 * - Weir cannot tell when the target closes its socket (GUARD_FIN_TRUSTED is clear).
-	 * - The target has finished closing.
-	 * - The client has sent a new SYN, which can end the target's TIME-WAIT state early.
+	 * Once both ends have sent a FIN, assume that the target's socket is gone in any of these cases:
+	 * - GUARD_FIN_TRUSTED is clear: Weir has no way to see when the socket closes.
+	 * - FLOW_CLOSED_BY_TARGET: Weir has seen the target finish closing.
+	 * - FLOW_REOPENING: the client has sent a new SYN, which can end the socket's TIME-WAIT state early.
 	 */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
 	    (!(flow->answered & GUARD_FIN_TRUSTED) || flow->flags & (FLOW_CLOSED_BY_TARGET | FLOW_REOPENING)))
@@ -113,18 +113,19 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
-		 * Allow the client to retransmit data after its FIN, but only if the data cannot open a new connection
-		 * at the target. There are two safe cases:
-		 * - We know the FIN's sequence number. The target's ACK then tells us when to start blocking.
-		 * - The target closed first. Its socket then stays in TIME-WAIT, and rejects a replayed handshake.
+		 * A client may need to retransmit data after its FIN. That is safe while the target still has its
+		 * socket. So allow retransmissions in two cases:
+		 * - Weir knows the FIN's sequence number. Weir can then recognize the target's final ACK, and block the
+		 *   client from that moment on.
+		 * - The target sent its FIN first. Its socket then lives on in TIME-WAIT.
 		 */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
 	} else if (!is_spliced(flow) && (!is_known || bpf_ntohl(tcp->seq) + tcp_payload_length(packet, tcp) + 1 !=
 							      flow->fin_acknowledgment)) {
 		/*
-		 * The client has sent a second FIN, whose sequence number may differ from the first FIN's. Weir
-		 * therefore no longer knows which ACK number to expect from the target.
+		 * Weir detects that the target has closed by watching for the ACK of the client's first FIN. This
+		 * second FIN may have another sequence number, which makes that detection unreliable.
 		 */
 		flow->answered &= ~GUARD_FIN_TRUSTED;
 	}
@@ -148,21 +149,25 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 }
 
 /*
- * Before taking over a peer's flow, this node asks the target whether the connection still exists. Returns true while
- * waiting for the answer. The wait begins at the first call, and has a time limit.
+ * Whether the client must stay blocked while this node takes its flow over from a peer.
+ *
+ * The peer may have failed to report that the connection closed, so Weir probes the target first. The first call starts
+ * a short wait for the target's answer.
  */
 static __always_inline bool shadow_awaits_reply(struct flow_entry *entry, const struct settings *settings)
 {
 	struct flow *flow = &entry->flow;
 
-	/* An old flow is safe: the attack described at the top of this file needs an unexpired SYN cookie. */
+	/* Forging a PROXY header needs a valid SYN cookie. Once the flow's cookie has expired, skip the wait. */
 	if (age_seconds(flow, settings) >= TARGET_COOKIE_SECONDS)
 		return false;
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * A nonzero value records that the wait has begun. Use 1, because this field later holds the time of the
-	 * target's FIN (GUARD_FIN_AGE). 1 is the earliest time, so Weir never blocks the client too late.
+	 * Mark the wait as started.
+	 *
+	 * may_be_closed() will also read this field, as the time of the target's FIN. There, 1 means "at the start of
+	 * the flow", which is the most cautious assumption.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();
@@ -188,7 +193,10 @@ __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch
 		return true;
 	if (entry->flow.state == FLOW_SHADOWED)
 		return !(flags & TCP_RST) && shadow_awaits_reply(entry, settings);
-	/* Record the client's FIN or RST for may_open_connection(). Normal tracking skips this in FLOW_GUEST. */
+	/*
+	 * may_open_connection() must know whether the client has sent a FIN or an RST. Record that here for flows
+	 * accepted while the table was full (GUESTS), because their normal state tracking does not.
+	 */
 	if (flags & (TCP_FIN | TCP_RST)) {
 		entry_apply(entry, ON_FLAGS, flags & TCP_RST ? FLOW_RESET : FLOW_FIN_CLIENT);
 		record_write(entry, GUESTS);

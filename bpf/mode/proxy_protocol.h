@@ -67,8 +67,10 @@ static __always_inline __u32 header_shift_packet(hook_context *context, const st
 }
 
 /*
- * Weir shifts the client's sequence number to make room for the PROXY header. This function undoes the shift in the
- * packet that an ICMP error quotes, or the client would ignore the error. Returns the checksum delta.
+ * Restores the client's own sequence number inside an ICMP error. Returns the checksum delta.
+ *
+ * The error contains a copy of the SYN that Weir forwarded, whose sequence number was lowered to make room for the
+ * PROXY header. A client ignores errors about sequence numbers that it never sent.
  */
 static __always_inline __u32 header_shift_quote(hook_context *context, const struct quote *quote,
 						const struct rewrite *rewrite)

@@ -80,20 +80,21 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 }
 
 /*
- * Rates how safe it is to reuse a source port that may still be in TIME-WAIT on the target. The new SYN needs a higher
- * sequence number than the old connection. The old number is stored only approximately, so we add a margin.
+ * Predicts whether the target will accept a SYN from a port that may still be in TIME-WAIT there. A TIME-WAIT socket
+ * accepts the SYN if the SYN's "sequence" is ahead of the old connection's last sequence number.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
 {
+	/* How far the SYN is ahead of the old connection, in units of 128 MiB. The slot stores no finer value. */
 	__u32 ahead =
 		((sequence >> TIME_WAIT_SEQUENCE_SHIFT) - (slot.rest >> TIME_WAIT_CLOCK_BITS)) % TIME_WAIT_SEQUENCES;
 
 	if (!is_in_time_wait(slot, settings))
 		return PORT_FRESH;
 	/*
-	 * "ahead" is the new sequence number minus the stored one, in units of 128 MiB. Require at least 2 units,
-	 * because the old connection may have sent more data since we stored its sequence number.
+	 * Require a safety margin of 2 units: the old connection may have sent more data after we stored its sequence
+	 * number. The upper limit comes from TCP, which treats a lead of 2 GiB or more as being behind.
 	 */
 	return ahead >= 2 && ahead < TIME_WAIT_SEQUENCES / 2 ? PORT_TIME_WAIT : PORT_MAY_COLLIDE;
 }
@@ -120,9 +121,9 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 }
 
 /*
- * Whether replies to this NAT source port could be mistaken for requests to a listener.
+ * Whether NAT must avoid this source port, because the target's replies could be mistaken for requests to a listener.
  *
- * Call this only if a listener uses the same port number. For any other port, it may report a false collision.
+ * The caller must already know that some listener uses this port number.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -131,8 +132,8 @@ __noinline bool collides_with_listener(struct flow_entry *entry)
 	if (!entry || !may_be_in_range(entry->flow.source_port))
 		return true;
 	/*
-	 * The port may be in a listener's port range. Report a collision only if the listener is on the NAT source
-	 * address. Blocking a large range on every address could leave too few ports for NAT.
+	 * A listener's port range can be large. If NAT avoided the range on every address, too few ports could remain.
+	 * So avoid a port of a range only on the listener's own address.
 	 */
 	source_address(source, &entry->flow, entry->addresses.vip, 4);
 	return listener_at(source, entry->flow.source_port, entry->flow.protocol, translated_family(&entry->flow));
@@ -174,10 +175,7 @@ static __always_inline struct port_offer port_examine(struct scratch *scratch, c
 	return offer;
 }
 
-/*
- * Runs one step of the search for a source port, and returns whether the search can stop. Each step tests a random
- * port. If the flow already has a port, the first step tests that port instead.
- */
+/* Rates one candidate source port, and returns whether the search can stop. */
 __noinline bool port_try(struct scratch *scratch, __u32 try)
 {
 	const struct settings *settings = settings_find();
@@ -190,6 +188,7 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 	flow = &scratch->entry.flow;
 	choice = &scratch->ports;
 	flow->source = listed_source(&scratch->service, flow, try) ?: flow->source;
+	/* The first candidate is the port that the caller proposed, if any. All others are random. */
 	if (try || !flow->source_port)
 		flow->source_port = bpf_htons(random_source_port(settings));
 	offer = port_examine(scratch, settings);
@@ -217,12 +216,8 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Tries to free a NAT source port by evicting its current flow. "most" is the highest acceptable holder_cost().
- *
- * "id" identifies the flow that needs the port:
- * - For a new connection, pass NO_FLOW.
- * - For a flow copied from a peer or during an upgrade, pass its id. Such a flow cannot switch ports, so it may also
- *   evict any flow that is not in FLOW_ESTABLISHED.
+ * Tries to free a NAT source port by evicting the flow that holds it. "most" is the highest acceptable holder_cost().
+ * "id" is the flow that needs the port, or NO_FLOW for a new connection.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -233,14 +228,18 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 
 	if (!holder || slot.flow == (__u32)id)
 		return;
+	/*
+	 * A flow copied from a peer or during an upgrade (id >= 0) cannot switch to another port. It therefore has
+	 * priority over every holder that is not established, whatever the cost.
+	 */
 	if (holder_cost(word, elapsed(holder->seen, jiffies()), settings) <= most ||
 	    (id >= 0 && state_of(word) != FLOW_ESTABLISHED))
 		remove_obsolete(slot.flow, word);
 }
 
 /*
- * Whether the flow's NAT source address equals its VIP. Lookups expect such a flow to have flow.source == SOURCE_VIP,
- * so the caller must then set that value.
+ * Whether the flow uses its VIP as its NAT source address. If so, the caller must set flow.source to SOURCE_VIP, which
+ * is how lookups identify that address.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {
@@ -263,8 +262,8 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 }
 
 /*
- * Packs the target and the current jiffy into one number. port_choose() uses it to remember, for one jiffy, that the
- * target is under a SYN flood.
+ * Returns a token that means "this flow's target is under a SYN flood right now". port_choose() caches the token to
+ * skip futile port searches. The token includes the current time, so it expires at the next jiffy.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {
@@ -355,10 +354,7 @@ static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence
 	return position;
 }
 
-/*
- * A flow copied from a peer or during an upgrade already has a NAT source port. Reserves that port here, and returns
- * true on success.
- */
+/* Reserves the NAT source port of a flow that was copied from a peer or during an upgrade. Returns true on success. */
 static __always_inline bool port_adopt(struct flow_entry *entry, const struct settings *settings)
 {
 	struct port_key key;

@@ -28,9 +28,8 @@ static __always_inline void merge_earlier(const struct flow_order *order, __u32 
 }
 
 /*
- * Keeps an upgrade from reviving a flow. Returns true if the new table has a copy of the flow, and the copy has ended.
- *
- * Another connection may have used the same addresses and ports, so the start times must also match within 1/16 s.
+ * Whether an upgrade has already copied this flow to the new table, and the flow has ended there since. Copying it
+ * again would revive a closed connection.
  */
 static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
 					   const struct settings *settings)
@@ -39,6 +38,7 @@ static __always_inline bool has_ended_here(const struct flow_order *order, struc
 	const struct flow *flow = id < 0 ? NULL : flow_at(id);
 	__u32 age_difference = flow ? elapsed(flow->created, entry->flow.seen) - order->age : 0;
 
+	/* To rule out another connection from the same client port, the start times must match within 1/16 s. */
 	return flow && has_same_translation(flow, &entry->flow) &&
 	       age_difference + settings->hz / 16 <= settings->hz / 8;
 }
@@ -110,8 +110,9 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * In UDP flows, "acknowledgment" shares its bytes with udp_timeout (if half open) or target_checked. An older
-	 * Weir may have left these fields unset, so set udp_timeout to 0, or target_checked to the current time.
+	 * "acknowledgment" is part of a union, which an older Weir may have left unset for UDP. So use defaults:
+	 * - A half-open UDP flow reads the union as udp_timeout. 0 selects the global timeout.
+	 * - Any other UDP flow reads it as target_checked, which gets the current time.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

@@ -34,7 +34,10 @@ static __always_inline bool delete_shadow(struct flow_entry *shadow, const struc
 	return true;
 }
 
-/* Whether a connection looks idle to a peer but is active here. This can happen after a network partition. */
+/*
+ * Whether a peer has timed out a connection that is still active on this node. During a network partition, for example,
+ * the peer cannot learn that the connection's packets now pass through this node.
+ */
 static __always_inline bool is_idle_only_on_peer(const struct flow_order *order, const struct flow *flow,
 						 const struct settings *settings)
 {

@@ -53,12 +53,10 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 		same_address(addresses_in(bucket, id)->target, entry->addresses.target));
 }
 
-/*
- * Whether Weir gave this flow a random source port (full NAT) or a random sequence offset (SYN proxy). Only SYN-proxied
- * flows have a nonzero flow->scales.
- */
+/* Whether Weir gave this flow a random source port (full NAT) or a random sequence offset (SYN proxy). */
 static __always_inline bool has_random_translation(const struct flow *flow)
 {
+	/* "scales" is nonzero exactly for SYN-proxied flows. */
 	return flow->source_port || flow->scales;
 }
 
@@ -66,25 +64,26 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 #define MAX_REPORT_DELAY_SECONDS 5
 
 /*
- * Whether a peer's report of a FIN or RST is about this flow.
+ * Whether a peer's report of a FIN or RST is about this flow, rather than an earlier connection from the same client
+ * port.
  *
- * Clients reuse ports, so the report could be about an earlier connection. Reject the report if its connection is older
- * than this flow, allowing a margin for replication delay.
+ * The report includes its connection's age. That age may exceed this flow's age only by a margin for replication delay.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)
 {
 	/*
-	 * After a takeover from a peer, keepalive probes cannot tell whether a DSR flow has closed. Only the peer's
-	 * report can, so accept it more readily. A wrong report is harmless, because Weir still forwards the packets.
+	 * Be lenient with a DSR flow that this node took over from a peer:
+	 * - Rejecting a true report could leave the flow open, because keepalive probes may miss its close.
+	 * - Accepting a false report is harmless, because Weir keeps forwarding the flow's packets.
 	 */
 	bool is_inherited_dsr = flow->mode & MODE_DSR && flow->probes & PROBE_INHERITED;
 	/*
-	 * A wide margin (5 s) is safe if Weir chose a random NAT port or sequence offset. The random value usually
-	 * distinguishes this connection from earlier ones.
+	 * Also be lenient if the flow has a random NAT port or sequence offset. The caller has compared that value with
+	 * the peer's report, so a mix-up with an earlier connection is already unlikely.
 	 *
-	 * Full NAT with BGP depends on the wide margin. Keepalive probes cannot detect a closed connection in that
-	 * setup, because BGP routes their answers to another node.
+	 * Full NAT with BGP needs this leniency, because only the peer's report reveals a close there. The answers to
+	 * this node's keepalive probes are routed to another node.
 	 */
 	__u32 margin = is_inherited_dsr || has_random_translation(flow) ? MAX_REPORT_DELAY_SECONDS * settings->hz :
 									  settings->hz / 2;

@@ -23,7 +23,7 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 	flow_change(id, flow_word(&entry->flow), event, entry->flow.flags);
 }
 
-/* Whether our flow is at most MAX_REPORT_DELAY_SECONDS older than the peer's flow. */
+/* Whether our flow is young enough to be the connection that a peer reports, allowing for the report's delay. */
 static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
 					    const struct flow_entry *entry, const struct settings *settings)
 {
@@ -31,10 +31,10 @@ static __always_inline bool may_be_same_age(const struct flow_order *order, cons
 }
 
 /*
- * Whether this node saw the client's FIN or RST on a DSR flow, but the peer did not.
+ * Whether this node saw the client's FIN or RST on a DSR flow that a peer still reports as open.
  *
- * If so, this node must keep the flow until the peer knows that it has closed. Plain NAT needs no such check, because
- * the peer can find out with a keepalive probe.
+ * If so, this node must keep the flow until it has told the peer. With DSR, the peer has no other reliable way to find
+ * out. (With plain NAT, the peer's keepalive probes would detect the close.)
  */
 static __always_inline bool peer_missed_close(const struct flow_order *order, const struct flow *flow,
 					      const struct flow_entry *entry, const struct settings *settings)
@@ -44,10 +44,12 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 }
 
 /*
- * Detects an outdated report: a peer says that a full NAT connection is open, but this node has seen it close.
+ * Whether a peer reports a full NAT connection as open, although this node has seen it close.
  *
- * The caller must not store the peer's copy. The copy needs the same NAT port as our flow, and could evict our flow
- * before we have reported the close.
+ * The caller must ignore such a report. Otherwise:
+ * 1. This node stores a replica of the peer's flow.
+ * 2. The replica needs the NAT port that our closed flow holds, and evicts that flow.
+ * 3. Our flow may be gone before we have told the peer about the close.
  */
 static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
 					    const struct settings *settings)
@@ -97,8 +99,8 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 }
 
 /*
- * Whether a peer's report is outdated. That is the case if another peer has already reported a newer connection
- * ("shadow") from the same client port.
+ * Whether a peer's report ("order") is about an older connection than the replica that another peer has sent us
+ * ("shadow"). This happens when a client reconnects from the same port through a different node.
  */
 static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)
 {
@@ -203,8 +205,12 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * Handles a replica that arrives late. If this node is already forwarding the connection, it takes the flow over from
- * the peer. Without the takeover, the peer might never learn of a FIN or RST that passed through this node.
+ * Takes a flow over from a peer if the flow's packets got here before its replica:
+ * 1. A connection's traffic moves from the peer to this node.
+ * 2. This node has no replica yet, and starts forwarding the connection mid-stream (PICKED_UP).
+ * 3. The replica arrives.
+ *
+ * If the peer remained the owner, it might never learn of a FIN or RST that this node forwarded in step 2.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

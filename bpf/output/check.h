@@ -36,8 +36,8 @@ static __always_inline bool check_owns(hook_context *context, const struct packe
 		check->has_begun = true;
 	}
 	/*
-	 * A health check's map entry outlives its socket, to translate the last packets. A SYN with a different
-	 * sequence number means that another connection now uses the port.
+	 * Detect that another connection has reused the health check's port: its SYN has a different sequence number.
+	 * This can happen because *check is kept after the socket closes, so that the last packets are translated.
 	 */
 	if (tcp && is_syn(packet) && check->sequence != tcp->seq)
 		check->has_ended = true;

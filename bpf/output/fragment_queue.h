@@ -55,12 +55,15 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	if (!queue || !queue->interface)
 		return false;
 	/*
-	 * Packets can vanish from the queue, for example when its interface goes down. So treat the queue as empty
-	 * after one second of inactivity.
+	 * The packet count stays too high if queued packets are lost, for example when the queue's interface goes down.
+	 * No packet should wait as long as a second, so reset the count after a second of inactivity.
 	 */
 	if (queue->fragments && elapsed(queue->seen, now) > settings->hz)
 		queue->fragments = 0;
-	/* Set the timestamp first, or another CPU could think that the queue is stale and reset it. */
+	/*
+	 * An empty queue may have an old timestamp. Refresh it before counting this packet, or another CPU could apply
+	 * the reset above and erase the new count.
+	 */
 	if (!queue->fragments)
 		queue->seen = now;
 	/*

@@ -32,18 +32,16 @@ static __always_inline bool is_being_split(const hook_context *context)
 	return context->cb[0] == SPLIT_MARK && context->cb[1] == SENT_MARK_1;
 }
 
-/*
- * Lowers gso_size so that the TCP segments fit the MTU. BPF cannot set gso_size directly, but growing the packet with
- * bpf_skb_adjust_room() lowers it.
- */
+/* Lowers a GSO packet's segment size (gso_size), so that its TCP segments fit the MTU. */
 static __always_inline bool shrink_segments(hook_context *context, const struct packet *packet, __u32 mtu)
 {
 	__u32 headers = packet->transport - packet->network + packet->transport_length;
 	int excess = min_u32(headers + packet->gso_size - mtu, ADJUST_ROOM_MAX);
 
 	/*
-	 * Lower gso_size through a side effect: when bytes are inserted, the kernel lowers gso_size by the same amount.
-	 * The second call removes the bytes again, but keeps the lower gso_size.
+	 * BPF cannot set gso_size directly, so use a side effect of bpf_skb_adjust_room():
+	 * 1. Insert "excess" bytes. The kernel lowers gso_size by the same amount.
+	 * 2. Remove those bytes again, with a flag that leaves gso_size alone.
 	 */
 	return mtu > headers && !bpf_skb_adjust_room(context, excess, BPF_ADJ_ROOM_NET, 0) &&
 	       !bpf_skb_adjust_room(context, -excess, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO);
@@ -64,8 +62,8 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
 	/*
-	 * Disguise the packet as a fragment, so that our XDP program ignores it when it is re-injected. The mark in
-	 * skb->cb is not enough, because XDP cannot read skb->cb.
+	 * Our XDP program may see the re-injected packet, and must leave it to TC. XDP cannot read the mark in skb->cb,
+	 * but it does leave all fragments to TC. So make the packet look like a fragment.
 	 */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;
@@ -100,8 +98,8 @@ __noinline int fragment_packet(hook_context *context, struct scratch *scratch)
 		if (!is_fragment(packet) && !complete_checksum(context, packet, crosses))
 			return drop(REASON_REWRITE_FAILED);
 		/*
-		 * Translation to IPv6 adds a fragment header, so subtract its size from the MTU. If the packet arrived
-		 * as a fragment, mtu_before_translation() has already subtracted it.
+		 * Leave room for the fragment header that translation to IPv6 will add. For a packet that is already a
+		 * fragment, "mtu" allows for that header; see mtu_before_translation().
 		 */
 		if (!mark_for_split(context, packet,
 				    mtu - (crosses && !is_fragment(packet) ? sizeof(struct ipv6_fragment) : 0)))

@@ -42,8 +42,8 @@ static __always_inline bool is_loopback_martian(const struct packet *packet)
 #define VLAN_NUMBER 0x0fff
 
 /*
- * Whether a packet has too many VLAN 0 tags for Weir to parse. The kernel accepts such packets, so they could be used
- * to bypass Weir's firewall.
+ * Whether a packet hides its IP header behind more priority tags (VLAN ID 0) than Weir can parse. The kernel strips any
+ * number of these tags and accepts the packet, so a client could use them to bypass Weir's firewall.
  */
 __noinline bool has_excess_priority_tags(hook_context *context, struct packet *packet, enum reason reason)
 {
@@ -152,8 +152,10 @@ __noinline bool guard_refuses(hook_context *context, struct packet *packet)
 		return false;
 	}
 	/*
-	 * Filter only packets from outside hosts to targets, not traffic between targets. Packets to a target on this
-	 * host are not filtered either, because the host's firewall protects that target.
+	 * Let these packets pass:
+	 * - packets that are not for a target;
+	 * - packets for a target on this host, which the host's own firewall protects;
+	 * - packets from one target to another.
 	 */
 	if (!is_target_host(packet->family, packet->key.destination) ||
 	    is_own_address(packet->family, packet->key.destination) || is_from_target_host(context, packet))

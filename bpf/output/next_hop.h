@@ -71,14 +71,12 @@ static __always_inline bool is_mac(const __u8 *mac)
 	return mac[0] | mac[1] | mac[2] | mac[3] | mac[4] | mac[5];
 }
 
-/*
- * Stores the result of a route lookup in *hop. Even after a successful lookup the MAC address must be checked, because
- * kernels from before March 2023 report success for a neighbour that has no MAC address.
- */
+/* Stores the result of a route lookup in *hop. */
 static __always_inline void hop_from_fib(hook_context *context, struct hop *hop, const struct bpf_fib_lookup *fib,
 					 bool is_resolved)
 {
 	hop->interface = fib->ifindex | (interface_has(fib->ifindex, LINK_REDIRECT) ? 0 : HOP_BY_TC);
+	/* Kernels from before March 2023 can report a neighbour as resolved although its MAC is all zeros. */
 	if (is_resolved && is_mac(fib->dmac)) {
 		hop->mtu = fib->mtu_result;
 		__builtin_memcpy(hop->destination_mac, fib->dmac, sizeof(hop->destination_mac));
@@ -134,8 +132,10 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 }
 
 /*
- * Whether the NAT source address belongs to this host. Also returns true for an unroutable address, because the route
- * lookup gives the same result for both.
+ * Whether the packet's source address after NAT belongs to this host.
+ *
+ * An address without a route gives a false positive, because bpf_fib_lookup() returns NOT_FWDED for both local and
+ * unroutable addresses.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -145,7 +145,7 @@ __noinline bool is_local_source(hook_context *context, struct packet *packet, st
 		return false;
 	if (is_own_address(packet->family, rewrite->source.address))
 		return true;
-	/* is_own_address() misses addresses that were added while the daemon was stopped, so check the routes too. */
+	/* is_own_address() reads a map that goes stale while the daemon is stopped. So ask the kernel too. */
 	fib_begin(&fib, packet, packet->family);
 	__builtin_memcpy(fib.ipv6_dst, rewrite->source.address, sizeof(fib.ipv6_dst));
 	return fib_lookup(context, &fib) == BPF_FIB_LKUP_RET_NOT_FWDED;
@@ -214,15 +214,13 @@ static __always_inline bool target_hop_is_fresh(const struct target_counters *co
 	return hop_is_current(&counters->hop, settings) && now - counters->hop_checked < settings->hz;
 }
 
-/*
- * Adjusts a next hop's MTU for a packet that is translated between IPv4 and IPv6. If the packet lacks a UDP checksum,
- * also sets HOP_BY_TC, because only TC can compute the checksum that IPv6 requires.
- */
+/* Adjusts a next hop for a packet that will be translated between IPv4 and IPv6. */
 static __always_inline void hop_cross_family(hook_context *context, const struct packet *packet, struct hop *hop)
 {
 	if (!hop->mtu)
 		return;
 	hop->mtu = mtu_before_translation(packet, hop->mtu);
+	/* A UDP checksum is optional in IPv4 but required in IPv6. Only the TC program can compute a missing one. */
 	if (lacks_udp_checksum(context, packet))
 		hop->interface |= HOP_BY_TC;
 }
@@ -255,8 +253,8 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 	struct target_counters *counters = counters_of(scratch->rewrite.target);
 
 	/*
-	 * The cached hop may be a failed route lookup (HOP_STACK). A failure can depend on the incoming interface, so a
-	 * cached failure is reused only for packets from the same interface.
+	 * Failed route lookups are cached too, as HOP_STACK. But a lookup that fails for one incoming interface may
+	 * succeed for another. So reuse a failure only for packets from the same interface.
 	 */
 	if (counters && target_hop_is_fresh(counters, settings, jiffies()) &&
 	    (counters->hop.interface != HOP_STACK || counters->hop_arrival == scratch->packet.interface)) {
@@ -273,10 +271,10 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 }
 
 /*
- * A cached next hop towards clients. Many flows share one cache entry, which is read without a lock.
+ * An entry in the cache of next hops towards clients. Many flows can share one entry.
  *
- * Each flow stores a checksum that covers its next hop and its client's address and port. A reader copies the cache
- * entry and verifies that checksum. This detects an overwritten entry, or a flow record reused for another client.
+ * Readers take no lock, so another CPU may overwrite the entry, or reuse the flow record for another client. To detect
+ * both, each flow stores a checksum of its next hop and its client (flow.client_hop). A mismatch is a cache miss.
  */
 union hop_words {
 	struct hop hop;

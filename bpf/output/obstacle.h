@@ -85,11 +85,11 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 }
 
 /*
- * Called when the kernel must forward a target's reply. Returns true to postpone NAT until egress. If the reply already
- * had the VIP as its source address, there would be two problems:
+ * Whether to postpone NAT until egress, for a target's reply that the kernel will forward.
  *
- * - The kernel would send its ICMP errors to the VIP instead of the target.
- * - If the VIP is assigned to this host, the kernel would drop the reply as spoofed.
+ * NAT changes the reply's source address to the VIP. Doing so before the kernel routes the reply has two drawbacks:
+ * - If forwarding fails, the kernel sends its ICMP error to the VIP instead of the target.
+ * - If the VIP is assigned to this host, the kernel drops the reply as spoofed.
  */
 static __always_inline bool is_translated_at_egress(const struct packet *packet, const struct rewrite *rewrite,
 						    const struct hop *hop)

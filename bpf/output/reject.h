@@ -56,8 +56,8 @@ static __always_inline bool may_answer(hook_context *context, const struct packe
 static __always_inline __u32 answer_bound(__u32 length)
 {
 	/*
-	 * Bound the length with a mask. With a range check, older verifiers would forget the bounds when the register
-	 * is copied.
+	 * The mask leaves a valid length unchanged, and shows the verifier an upper bound. An "if" would not work:
+	 * older verifiers forget the bounds from a comparison when the value is copied to another register.
 	 */
 	length -= sizeof(struct iphdr);
 	barrier_var(length);
@@ -230,20 +230,22 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 	popped->protocol = context->vlan_present ? context->vlan_proto : ethernet->h_proto;
 	popped->tag = context->vlan_present ? context->vlan_tci : bpf_ntohs(inside->tag);
 	/*
-	 * Even if the frame has two VLAN tags, removing the outer one is enough. The kernel then moves the inner tag to
-	 * the skb's metadata, where it does not prevent resizing the packet.
+	 * Only a VLAN tag in the packet data prevents resizing; a tag in the skb's metadata is harmless. Popping the
+	 * outer tag also moves any second tag into the metadata.
 	 */
 	return !bpf_skb_vlan_pop(context);
 }
 
 /*
- * Resizes the packet to "length" bytes, not counting the Ethernet header.
- *
- * The original packet may have requested checksum offload, which would corrupt our reply. The kernel cancels the
- * offload if the old headers are removed. So add HEADERS_MAX extra bytes at the end, and remove as many at the front.
+ * Resizes the packet to "length" bytes, not counting the Ethernet header. Also cancels any pending checksum offload,
+ * which would corrupt the packet's new contents.
  */
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
+	/*
+	 * The kernel cancels checksum offload when a packet's headers are removed. So make the packet HEADERS_MAX bytes
+	 * too long, and then cut that many bytes from the front.
+	 */
 	return !bpf_skb_change_tail(context, ETH_HLEN + HEADERS_MAX + length, 0) &&
 	       !bpf_skb_adjust_room(context, -HEADERS_MAX, BPF_ADJ_ROOM_MAC, 0);
 }
@@ -288,8 +290,8 @@ __noinline int answer_send(hook_context *context, __u32 length)
 }
 
 /*
- * Turns a TCP segment of a deleted flow into an RST, and forwards a copy to the segment's destination. The caller sends
- * another RST back to the segment's source.
+ * Sends an RST to the destination of a TCP segment whose flow was deleted. The RST is a copy of the segment with
+ * changed flags. Resetting the segment's sender is the caller's job.
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {
@@ -311,8 +313,8 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {
 	/*
-	 * For a client on this host, Linux ignores a reported MTU unless it is below the MTU of the VIP's interface. To
-	 * be safe, report the minimum MTU to local IPv6 clients.
+	 * Always report 1280 to an IPv6 client on this host. Linux takes that client's path MTU from the interface that
+	 * has the VIP, and ignores any report that is not lower. The IPv6 minimum is the safest value.
 	 */
 	return packet->family == FAMILY_V6 && (packet->interface == LOOPBACK_INTERFACE || hop->mtu < IPV6_MINIMUM_MTU) ?
 		       IPV6_MINIMUM_MTU :

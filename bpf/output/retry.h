@@ -26,7 +26,10 @@ __noinline int syn_restore(struct scratch *scratch, struct syn_arrival *arrival)
 
 	if (!saved || !answer || !arrival)
 		return 0;
-	/* The addresses are reversed here, because answer_ip_header() swaps them. */
+	/*
+	 * answer_ip_header() builds a reply to "packet". To get a header from the client to the VIP, describe a packet
+	 * from the VIP to the client.
+	 */
 	packet = &scratch->packet;
 	__builtin_memcpy(packet->key.source, scratch->entry.addresses.vip, sizeof(packet->key.source));
 	__builtin_memcpy(packet->key.destination, scratch->entry.addresses.client, sizeof(packet->key.destination));

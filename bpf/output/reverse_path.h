@@ -40,8 +40,9 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 }
 
 /*
- * Whether the packet has a VLAN tag and is expected on a virtual interface, such as eth0.100. Such a packet is exempt
- * from the reverse path check: Weir sees it on eth0, so the check would always fail.
+ * Whether a VLAN-tagged packet is exempt from the reverse path check. Weir sees tagged packets on the physical
+ * interface, such as eth0. If the route to the sender uses a virtual interface, such as eth0.100, even genuine packets
+ * would fail the check.
  */
 static __always_inline bool may_be_tagged(const struct packet *packet, __u32 expected)
 {

@@ -52,11 +52,7 @@ __noinline int send_link_local(struct rewrite *rewrite)
 	return bpf_redirect_neigh(target->interface, &next, sizeof(next), 0);
 }
 
-/*
- * Sends a packet whose next hop still needs ARP or NDP. The kernel queues the packet meanwhile.
- *
- * The next hop is passed explicitly, or the kernel might apply the wrong routing rules.
- */
+/* Sends a packet whose next hop still needs ARP or NDP. The kernel queues the packet meanwhile. */
 __noinline int send_to_neighbour(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
 	struct bpf_redir_neigh next = {};
@@ -82,14 +78,15 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
 }
 
 /*
- * Whether Linux would accept this packet only on the loopback interface. Examples are packets to ::1 and packets with a
- * local source address.
- *
- * Packets translated between IPv4 and IPv6 are also redirected to loopback, because redirecting clears any route that
- * the kernel attached for the old IP version.
+ * Whether a packet for this host must be delivered through the loopback interface. For example, Linux accepts a packet
+ * with a local source address only there.
  */
 static __always_inline bool needs_loopback(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
+	/*
+	 * After translation between IPv4 and IPv6, the packet may still carry a cached route for its old IP version. A
+	 * redirect clears that route.
+	 */
 	if (rewrite->mode & MODE_CROSS_FAMILY)
 		return true;
 	if (packet->interface == LOOPBACK_INTERFACE)
@@ -120,8 +117,10 @@ static __always_inline int deliver_locally(hook_context *context, struct packet 
 }
 
 /*
- * Whether this fragment is moving to a link with a smaller MTU. We leave all such fragments to the kernel, which may
- * need to reassemble the datagram and split it again.
+ * Whether this fragment will leave on a link with a smaller MTU than it arrived on.
+ *
+ * The kernel may then have to reassemble the datagram and split it into smaller pieces. For that it needs every
+ * fragment, so even the fragments that would fit must go to the kernel.
  */
 static __always_inline bool may_be_refragmented(hook_context *context, const struct packet *packet, __u32 mtu)
 {

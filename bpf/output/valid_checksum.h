@@ -75,8 +75,8 @@ __noinline bool complete_checksum(hook_context *context, struct packet *packet, 
 	if (check != pseudo && (check || !if_absent || !is_udp(packet)))
 		return true;
 	/*
-	 * The checksum must include the pseudo header exactly once. With checksum offload, the sender has already put
-	 * that header's sum in the checksum field. For UDP without a checksum (check == 0), add it here.
+	 * Add the pseudo header's sum only if the checksum field is empty. With checksum offload, the field already
+	 * holds that sum, and bytes_sum() includes the field.
 	 */
 	check = ~checksum_fold((check ? 0 : pseudo) + (__u32)bytes_sum(context, packet->transport, length));
 	check = check ?: 0xffff;

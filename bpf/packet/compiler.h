@@ -28,16 +28,16 @@ static __always_inline bool is_x86(void)
 }
 
 /*
- * A cheap read barrier. Reads through the returned pointer happen after "value" has been loaded.
+ * A cheap read barrier. Returns "pointer" unchanged, but reads through the result happen after the load of "value".
  *
- * Call this before comparing "value" with anything. After a comparison, the compiler may replace "value" with a
- * constant, which defeats the barrier.
+ * Call this before testing "value". Inside "if (value == 1)", for example, the compiler may pass the constant 1 instead
+ * of the loaded value, and the barrier would have no effect.
  */
 static __always_inline void *load_after(__u64 value, const void *pointer)
 {
 	/*
-	 * x86 never reorders loads. arm64 keeps two loads in order if the second address depends on the first result.
-	 * Adding (value & 0) to the pointer creates that dependency.
+	 * arm64 may reorder two loads, unless the second load's address is computed from the first load's result. So
+	 * fake such a computation by adding (value & 0) to the pointer. x86 never reorders loads.
 	 */
 	if (!is_x86()) {
 		asm volatile("%0 &= 0" : "+r"(value));
@@ -65,8 +65,8 @@ static __always_inline __u32 elapsed(__u32 from, __u32 to)
 }
 
 /*
- * Returns the bitwise OR, and makes the compiler compute it at this point. In a series of ORs, the compiler would
- * otherwise load all operands first, and save them on the stack.
+ * Returns one | other. Use this in a long series of ORs to save stack space. Without the barrier, the compiler would
+ * load all operands first, and spill them to the stack.
  */
 static __always_inline __u64 or_with_barrier(__u64 one, __u64 other)
 {
@@ -93,9 +93,10 @@ static __always_inline __u32 branchless_min(__u32 one, __u32 other)
 }
 
 /*
- * Returns the minimum of a number and a constant. It is written in assembly, so that the comparison and the result use
- * the same register. A C compiler might use two registers. On some kernels, the verifier would then not know that the
- * result is bounded.
+ * Returns the minimum of a number and a constant, in a way that proves the upper bound to the verifier.
+ *
+ * Some verifiers learn a bound only for the register that was compared. Compiled C might compare one register and then
+ * use a copy in another, so this macro uses assembly.
  */
 #define at_most(number, most)                                                             \
 	({                                                                                \

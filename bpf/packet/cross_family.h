@@ -21,7 +21,10 @@ static __always_inline __u16 mtu_before_translation(const struct packet *packet,
 {
 	if (packet->family == FAMILY_V6)
 		return min_u32(mtu + IP_HEADER_DIFFERENCE, 0xffff);
-	/* An IPv4 sender may rely on routers to fragment. IPv6 routers never do, so use the minimum IPv6 MTU. */
+	/*
+	 * Without DF, an IPv4 sender expects routers to fragment its packets as needed. IPv6 routers never fragment. So
+	 * Weir must make the fragments small enough for any IPv6 link.
+	 */
 	if (allows_fragmentation(packet))
 		mtu = min_u32(mtu, IPV6_MINIMUM_MTU);
 	return mtu - IP_HEADER_DIFFERENCE - (is_fragment(packet) ? sizeof(struct ipv6_fragment) : 0);
@@ -45,16 +48,16 @@ static __always_inline bool translate_transport(hook_context *context, const str
 	if (packet->flags & PACKET_LATER_FRAGMENT)
 		return true;
 	/*
-	 * Apart from the addresses, the IPv4 and IPv6 pseudo headers have the same checksum. So changing the IP version
-	 * needs no extra adjustment.
+	 * Update the checksum as for ordinary NAT. The pseudo header's layout changes with the IP version, but its
+	 * length and protocol fields add up to the same sum in both layouts.
 	 */
 	if (!rewrite_ports(context, packet->transport, &rewrite->source, &rewrite->destination) ||
 	    !hook_fix_checksum(context, packet, rewrite_address_delta(rewrite),
 			       rewrite_port_delta(rewrite) + mode_delta))
 		return false;
 	/*
-	 * hook_fix_checksum() has applied the address change to skb->csum. Undo that, because replacing the IP header
-	 * will apply the change again.
+	 * Keep skb->csum, the kernel's sum over the packet, from counting the address change twice. Both
+	 * hook_fix_checksum() and the later replacement of the IP header add that change, so subtract it once.
 	 */
 	if (packet->family == FAMILY_V6)
 		hook_update_checksum(context, (__u16)~checksum_fold(rewrite_address_delta(rewrite)));
@@ -62,8 +65,10 @@ static __always_inline bool translate_transport(hook_context *context, const str
 }
 
 /*
- * Returns the IPv6 fragment header if it is the last extension header, or else NULL. Translation to IPv4 removes all
- * extension headers, and removing one after the fragment header would change the fragment offsets.
+ * Returns the IPv6 fragment header, or NULL if another extension header follows it.
+ *
+ * Such a packet cannot be translated to IPv4. Headers after the fragment header are part of the fragmented data, so
+ * removing them would make the other fragments' offsets wrong.
  */
 static __always_inline const struct ipv6_fragment *final_fragment_header(hook_context *context,
 									 const struct packet *packet)
@@ -100,8 +105,8 @@ static __always_inline bool fragment_fields_from_ipv6(hook_context *context, con
 
 	if (!is_fragment(packet)) {
 		/*
-		 * Clear DF if the IPv6 packet has at most 1,280 bytes. An IPv6 sender never lowers its path MTU below
-		 * 1,280, so IPv4 routers must be allowed to fragment such a packet.
+		 * Let IPv4 routers fragment packets of up to 1,280 bytes, the minimum IPv6 MTU. A "packet too big"
+		 * error would not help, because an IPv6 sender never lowers its path MTU below that size.
 		 */
 		fields->may_fragment = !exceeds_mtu(packet, IPV6_MINIMUM_MTU);
 		fields->identification = fields->may_fragment ? random_identification() : 0;

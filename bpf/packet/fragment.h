@@ -41,7 +41,10 @@ __noinline int fragment_store_ports(struct packet *packet)
 	return 0;
 }
 
-/* Stops waiting for a datagram's first fragment. Storing port 0 keeps later fragments from being queued. */
+/*
+ * Gives up waiting for a datagram's first fragment, so that its other fragments are no longer queued. Port 0 marks the
+ * datagram as abandoned.
+ */
 static __always_inline void fragment_abandon(struct packet *packet)
 {
 	packet->key.source_port = 0;
@@ -71,8 +74,8 @@ __noinline enum reason fragment_load_ports(struct packet *packet)
 	const struct fragment *fragment = packet ? fragment_find(packet) : NULL;
 
 	/*
-	 * Ports are stored even for datagrams that are not load balanced. So a missing entry means that the first
-	 * fragment is late, or has taken another path.
+	 * If the ports are unknown, the first fragment is late or has taken another path. Weir cannot have skipped it:
+	 * the ports of every first fragment are stored, even for traffic that is not load balanced.
 	 */
 	if (!packet || !fragment || !fragment->destination_port)
 		return REASON_FRAGMENT_UNKNOWN;

@@ -103,7 +103,10 @@ static __always_inline enum reason parse_quote(hook_context *context, const stru
 		return REASON_TRUNCATED;
 	quote->key.source_port = ports->dest;
 	quote->key.destination_port = ports->source;
-	/* quote->key is reversed, so this checks that the ICMP error is addressed to the quoted packet's sender. */
+	/*
+	 * A genuine ICMP error is addressed to the sender of the packet that it quotes. That sender is in
+	 * quote->key.destination, because the key is stored with source and destination swapped.
+	 */
 	return same_address(quote->key.destination, packet->key.destination) ? REASON_NONE : REASON_ICMP_UNMATCHED;
 }
 
@@ -137,8 +140,9 @@ static __always_inline bool quote_fix_transport(hook_context *context, const str
 }
 
 /*
- * Updates the ICMP checksum. pseudo_delta is the delta for the outer addresses, and applies only to ICMPv6, whose
- * checksum covers a pseudo header.
+ * Updates the ICMP checksum. "delta" covers changes to the ICMP message itself.
+ *
+ * An ICMPv6 checksum also includes the outer IP addresses. "pseudo_delta" covers changes to those, and is 0 for IPv4.
  */
 static __always_inline bool icmp_fix_checksum(hook_context *context, const struct packet *packet, __u32 delta,
 					      __u32 pseudo_delta)
@@ -166,8 +170,8 @@ static __always_inline int quote_rewrite(hook_context *context, const struct pac
 	__u32 header_delta = rewrite_port_delta(rewrite) + mode_delta;
 	__u32 transport_delta = rewrite_address_delta(rewrite) + header_delta;
 	/*
-	 * Changing a quoted IPv4 address does not affect the ICMP checksum, because the quoted IP header's checksum
-	 * changes by the opposite amount.
+	 * The ICMP checksum covers the whole quoted packet. In IPv4, a new address and the updated IP header checksum
+	 * cancel out, so leave the addresses out of the delta. IPv6 has no header checksum, so its addresses count.
 	 */
 	__u32 delta = packet->family == FAMILY_V6 ? transport_delta : header_delta;
 

@@ -173,8 +173,9 @@ static __always_inline __u32 tcp_payload_length(const struct packet *packet, con
 }
 
 /*
- * Whether the destination MAC or IP address is broadcast or multicast. A packet from the network to a loopback address
- * also counts, because Weir must not serve it either.
+ * Whether Weir must ignore the packet because of its destination, which is one of these:
+ * - a broadcast or multicast address (MAC or IP);
+ * - a loopback address, in a packet that came from the network.
  */
 static __always_inline bool is_multicast(hook_context *context, const struct packet *packet)
 {

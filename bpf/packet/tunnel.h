@@ -52,7 +52,10 @@ static __always_inline void tunnel_inherit(struct ip_fields *outer, const struct
 	outer->may_fragment = v4 && !(inner->frag_off & IPV4_DONT_FRAGMENT);
 	outer->payload_length = packet->bytes;
 	outer->label = tunnel_entropy(address_word(packet->key.source), packet->key.source_port);
-	/* Add the flow's hash to the IP ID, so that the target does not mix up different clients' fragments. */
+	/*
+	 * The target reassembles tunnel packets by their outer addresses and IP ID. Clients share the outer addresses,
+	 * so add the flow's hash to the ID to keep different clients' fragments apart.
+	 */
 	outer->identification = outer->label + inner->id + inner->frag_off;
 }
 

@@ -33,8 +33,8 @@
 #define HEADERS_PER_SECOND 10
 
 /*
- * The PROXY header will add bytes to the TCP stream. This function adjusts a handshake packet's sequence numbers to
- * allow for them.
+ * Forwards a handshake packet, leaving a gap in the client's sequence numbers. The PROXY header will fill that gap
+ * later; see mode/proxy_protocol.h.
  */
 static __always_inline enum step pass_shifted(struct scratch *scratch)
 {
@@ -94,8 +94,8 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 	if (!should_send)
 		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * The PROXY header is about to overwrite this packet. First reinject a clone at ingress, so that the client's
-	 * data is forwarded after the header.
+	 * Weir sends the PROXY header by overwriting this packet. If the client's data cannot share that packet, save
+	 * the data first: a clone re-enters at ingress, and is forwarded after the header.
 	 */
 	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
 		count_reason(REASON_REWRITE_FAILED);
@@ -163,8 +163,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		if (!is_spliced(&entry->flow))
 			return STEP_CONFIRM;
 		/*
-		 * The target has acknowledged the PROXY header. With SNI routing, the flow becomes established only
-		 * when the target also acknowledges the ClientHello.
+		 * An SNI-routed flow stays half open until the target acknowledges the TLS ClientHello. For now, only
+		 * record that the PROXY header has arrived.
 		 */
 		entry->flow.answered |= ANSWERED_DELIVERED;
 		record_write(entry, IN_HANDSHAKE);
@@ -193,9 +193,10 @@ static __always_inline enum step hook_track_header(hook_context *context, struct
 	if (!is_later_fragment)
 		return track_request_before_header(context, scratch);
 	/*
-	 * Drop non-first fragments until the target has the PROXY header. The target may still hold a first fragment
-	 * from the client's previous connection. By completing that packet now, the client could deliver a forged PROXY
-	 * header.
+	 * Drop non-first fragments until the target has the real PROXY header. This prevents an attack:
+	 * 1. On an earlier connection, the client sends only the first fragment of a packet with a forged header.
+	 * 2. The target keeps that fragment for reassembly.
+	 * 3. The client reconnects and sends the other fragments, so the target reads the forged header first.
 	 */
 	return scratch->entry.flow.answered & ANSWERED_DELIVERED ? STEP_TRANSLATE :
 								   refuse(scratch, REASON_HEADER_PENDING);
