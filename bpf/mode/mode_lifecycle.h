@@ -244,8 +244,8 @@ static __always_inline bool mode_repeats(const struct flow *opened, const struct
 }
 
 /*
- * Whether to drop a client's packet because the target has not yet accepted the new connection. The target may still
- * have a socket for the NAT port's previous connection, and would deliver the packet to that socket.
+ * Whether to drop a client's packet because the target has not yet accepted the new full NAT connection. The target may
+ * still have a socket for the NAT port's previous connection, and could deliver the packet to that socket.
  */
 static __always_inline bool mode_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {

@@ -66,8 +66,8 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
 	/*
-	 * In FLOW_GUEST_CLOSING, the target has sent a FIN at an unknown time. Its socket is sure to last only
-	 * FIN_WAIT_SECONDS from then. To be safe, count those seconds from the start of the flow.
+	 * A target may close its socket FIN_WAIT_SECONDS after sending a FIN. FLOW_GUEST_CLOSING does not record the
+	 * time of the FIN. To be safe, count those seconds from the start of the flow.
 	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
@@ -113,11 +113,12 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
-		 * A client may need to retransmit data after its FIN. That is safe while the target still has its
-		 * socket. So allow retransmissions in two cases:
+		 * A client may need to retransmit data after its FIN. Allow that only if the data cannot open a new
+		 * connection at the target. There are two safe cases:
 		 * - Weir knows the FIN's sequence number. Weir can then recognize the target's final ACK, and block the
-		 *   client from that moment on.
-		 * - The target sent its FIN first. Its socket then lives on in TIME-WAIT.
+		 *   client's data from that moment on.
+		 * - The target sent its FIN first. Its socket then stays in TIME-WAIT, and rejects a replayed
+		 *   handshake.
 		 */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
@@ -149,7 +150,7 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 }
 
 /*
- * Whether the client must stay blocked while this node takes its flow over from a peer.
+ * Whether to keep blocking the client during the takeover of a peer's flow.
  *
  * The peer may have failed to report that the connection closed, so Weir probes the target first. The first call starts
  * a short wait for the target's answer.
@@ -194,8 +195,8 @@ __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch
 	if (entry->flow.state == FLOW_SHADOWED)
 		return !(flags & TCP_RST) && shadow_awaits_reply(entry, settings);
 	/*
-	 * may_open_connection() must know whether the client has sent a FIN or an RST. Record that here for flows
-	 * accepted while the table was full (GUESTS), because their normal state tracking does not.
+	 * This flow was accepted while the table was full (GUESTS), so normal state tracking does not record the
+	 * client's FIN or RST. Record it here for may_open_connection().
 	 */
 	if (flags & (TCP_FIN | TCP_RST)) {
 		entry_apply(entry, ON_FLAGS, flags & TCP_RST ? FLOW_RESET : FLOW_FIN_CLIENT);

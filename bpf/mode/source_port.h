@@ -123,7 +123,7 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 /*
  * Whether NAT must avoid this source port, because the target's replies could be mistaken for requests to a listener.
  *
- * The caller must already know that some listener uses this port number.
+ * Call this only if a listener uses the same port number. For any other port, it may report a false collision.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -132,8 +132,8 @@ __noinline bool collides_with_listener(struct flow_entry *entry)
 	if (!entry || !may_be_in_range(entry->flow.source_port))
 		return true;
 	/*
-	 * A listener's port range can be large. If NAT avoided the range on every address, too few ports could remain.
-	 * So avoid a port of a range only on the listener's own address.
+	 * The port may be in a listener's port range. Report a collision only if the listener is on the NAT source
+	 * address. Avoiding a large range on every address could leave too few ports for NAT.
 	 */
 	source_address(source, &entry->flow, entry->addresses.vip, 4);
 	return listener_at(source, entry->flow.source_port, entry->flow.protocol, translated_family(&entry->flow));

@@ -99,7 +99,7 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 }
 
 /*
- * Whether a peer's report ("order") is about an older connection than the replica that another peer has sent us
+ * Whether a peer's report ("order") is outdated, because another peer has already reported a newer connection
  * ("shadow"). This happens when a client reconnects from the same port through a different node.
  */
 static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)

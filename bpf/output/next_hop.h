@@ -43,7 +43,10 @@ static __always_inline enum reason fib_failure_reason(long result, const struct 
 }
 
 /*
- * Returns the MTU of an interface. Returns 0 if the interface does not exist, so that every packet counts as too large.
+ * Returns the MTU of an interface, or 0 if the interface does not exist.
+ *
+ * The slow path skips the size check for a next hop with MTU 0. The exception is link_local_obstacle(), which treats
+ * every packet as too large.
  */
 static __always_inline __u16 interface_mtu(hook_context *context, __u32 interface)
 {
@@ -273,8 +276,9 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 /*
  * An entry in the cache of next hops towards clients. Many flows can share one entry.
  *
- * Readers take no lock, so another CPU may overwrite the entry, or reuse the flow record for another client. To detect
- * both, each flow stores a checksum of its next hop and its client (flow.client_hop). A mismatch is a cache miss.
+ * Readers take no lock. During a read, another CPU may overwrite the entry, or reuse the flow record for another
+ * client. To detect both races, flow.client_hop holds a checksum of the next hop and the client's address and port. A
+ * mismatch is a cache miss.
  */
 union hop_words {
 	struct hop hop;

@@ -290,8 +290,8 @@ __noinline int answer_send(hook_context *context, __u32 length)
 }
 
 /*
- * Sends an RST to the destination of a TCP segment whose flow was deleted. The RST is a copy of the segment with
- * changed flags. Resetting the segment's sender is the caller's job.
+ * Turns a TCP segment of a deleted flow into an RST, and sends a copy to the segment's destination. The caller must
+ * reset the segment's sender.
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {

@@ -105,8 +105,8 @@ static __always_inline bool fragment_fields_from_ipv6(hook_context *context, con
 
 	if (!is_fragment(packet)) {
 		/*
-		 * Let IPv4 routers fragment packets of up to 1,280 bytes, the minimum IPv6 MTU. A "packet too big"
-		 * error would not help, because an IPv6 sender never lowers its path MTU below that size.
+		 * Let IPv4 routers fragment the packet if it had at most 1,280 bytes as IPv6. A "packet too big" error
+		 * would not help, because an IPv6 sender never lowers its path MTU below 1,280.
 		 */
 		fields->may_fragment = !exceeds_mtu(packet, IPV6_MINIMUM_MTU);
 		fields->identification = fields->may_fragment ? random_identification() : 0;
