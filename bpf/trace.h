@@ -136,11 +136,12 @@ __noinline bool trace_matches(bool is_handled)
 }
 
 /*
- * Helps to find out why Weir forwarded or dropped the traced packet. Each reason code has a packet counter. If the
- * counter of "reason" has changed since the last call, this function records that reason in the trace. So call it both
- * before and after processing the packet.
+ * Finds out whether "reason" explains why Weir forwarded or dropped the traced packet. The data path already counts
+ * packets by reason, so it is enough to watch that counter. This costs untraced packets nothing.
  *
- * Using the existing counters avoids any extra work for untraced packets.
+ * Call this function twice:
+ * 1. Before processing the packet, to save the counter's value.
+ * 2. Afterwards, to record "reason" in the trace if the counter has changed.
  */
 __noinline bool trace_sample_reason(__u32 reason)
 {

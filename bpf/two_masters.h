@@ -103,8 +103,9 @@ static __always_inline void note_announcement(const struct packet *packet, const
 		return;
 	}
 	/*
-	 * An ARP or NDP announcement is not a conflict if it comes from one of our own MAC addresses. Either we sent it
-	 * ourselves on another interface, or the other master uses the same MAC as we do.
+	 * Record that another VRRP master has announced this address. Ignore announcements from our own MAC addresses,
+	 * which are not a conflict. They arrive if two of our interfaces share a link, or if both masters use the same
+	 * MAC.
 	 */
 	if (!is_local_mac(local_mac_key(ethernet->h_source, ANY_INTERFACE)))
 		bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
@@ -136,8 +137,8 @@ static __always_inline bool is_first_attempt(const struct packet *packet, const 
 	if (!dropped || now - *dropped > announcement_age)
 		return !bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
 	/*
-	 * Treat a second request within half a second as part of the first attempt. Linux can send two requests at once
-	 * for an IPv6 gateway; see rt6_probe() in the kernel.
+	 * This neighbour has repeated an ARP or NDP request that we ignored. A repeat within half a second is too early
+	 * to be a retry, so ignore it too. (Linux can send two requests at once for an IPv6 gateway; see rt6_probe().)
 	 */
 	if (now - *dropped < settings->hz / 2)
 		return true;
@@ -168,8 +169,8 @@ __noinline bool is_left_to_other_master(hook_context *context, struct packet *pa
 			     read_arp(context, &key.address) :
 			     read_neighbour_discovery(context, packet, &key.address);
 	/*
-	 * Skip the own_addresses check for outgoing frames, because this host may announce a new VIP before it is in
-	 * that map.
+	 * Incoming ARP and NDP messages matter only if they are about one of our addresses. Outgoing messages are not
+	 * filtered, because this host may announce a new VIP before Weir has added it to own_addresses.
 	 */
 	if (resolution == RESOLUTION_NONE || (!packet->egress && !bpf_map_lookup_elem(&own_addresses, &key.address)))
 		return false;

@@ -35,8 +35,9 @@ static __always_inline struct flow_entry *packet_key(struct scratch *scratch, en
 }
 
 /*
- * Detects a port collision: the client is already connected directly to this target, from the same source port. In that
- * case, sets ANSWERED_DIRECT so that the client's next SYN goes to another target.
+ * Whether the client already has a direct connection to this target (bypassing the VIP) from the same source port. The
+ * target cannot tell that connection from the new one. So this function also sets ANSWERED_DIRECT, which sends the
+ * client's retransmitted SYN to another target.
  */
 static __always_inline bool collides_with_direct(hook_context *context, struct packet *packet, struct flow_entry *entry)
 {
@@ -62,10 +63,10 @@ static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 }
 
 /*
- * Whether to drop a reply because an upgrade is in progress.
+ * Whether to drop a target's reply, so that an upgrade does not break its connection.
  *
- * An upgrade copies all flows to a new table, and Weir cannot translate a reply until its flow is there. An
- * untranslated reply matches no socket, so this host (in full NAT) or the client (in NAT) would answer with an RST.
+ * An upgrade copies all flows to a new table. Weir cannot translate a reply until its flow has been copied. If the
+ * reply continued untranslated, its receiver would find no matching socket and answer with an RST.
  */
 static __always_inline bool may_await_upgrade(hook_context *context, struct scratch *scratch,
 					      const struct settings *settings)
@@ -75,16 +76,17 @@ static __always_inline bool may_await_upgrade(hook_context *context, struct scra
 
 	if (!is_expiry_paused(settings, jiffies()))
 		return false;
+	/* A full NAT reply is addressed to this host, whose kernel would reset the connection. */
 	if (may_be_for_source(settings, key) && is_source_port(bpf_ntohs(key->destination_port), settings) &&
 	    !to_listener_port(key) && is_target_host(packet->family, key->source))
 		return true;
 	/*
-	 * At ingress, let a NAT reply pass. An upgrade replaces the egress program last, so that program can still
-	 * translate the reply with the old flow table. Exception: if the client runs on this host, the reply never
-	 * reaches the egress program.
+	 * A reply on its way to a remote client need not be dropped at ingress, because the egress program can still
+	 * translate it. An upgrade replaces the egress program last, so that program still has the old flow table.
 	 */
 	if (!hook_is_egress(packet) && !is_own_address(packet->family, key->destination))
 		return false;
+	/* No later program can translate this reply: it is already at egress, or its client runs on this host. */
 	return !is_udp(packet) && !(packet->flags & PACKET_LATER_FRAGMENT) && !(packet->tcp_flags & TCP_RST) &&
 	       is_target(packet->family, key->source, key->source_port) && !is_known_direct_reply(context, packet);
 }
@@ -119,10 +121,8 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 }
 
 /*
- * Chooses between two flows that both match a client's packet. One is the half-open "flow", and the other is
- * established or replicated. Returns true to choose the half-open flow.
- *
- * A half-open flow loses if it began without a SYN (PICKED_UP), because Weir only guessed its target.
+ * A client's packet can match two flows, for example if the client reuses its port: a half-open flow, and an
+ * established or replicated one. Returns true if the packet belongs to the half-open flow.
  */
 static __always_inline bool belongs_to_half_open_flow(hook_context *context, const struct packet *packet,
 						      const struct flow *flow)
@@ -131,6 +131,7 @@ static __always_inline bool belongs_to_half_open_flow(hook_context *context, con
 		return true;
 	if (flow->state == FLOW_SYN_SENT || flow->state == FLOW_SYN_RECEIVED)
 		return mode_completes_handshake(context, packet, flow);
+	/* If Weir first saw this flow mid-stream (PICKED_UP), its target is only a guess. Prefer the other flow. */
 	return !is_in(PICKED_UP, flow->state);
 }
 
@@ -172,17 +173,18 @@ static __always_inline enum step pick_up(hook_context *context, struct scratch *
 		return STEP_TRACK_DELETED;
 	if (!(service->flags & SERVICE_HAS_VIP)) {
 		/*
-		 * During an upgrade, this packet's flow may not be in the new flow table yet. The kernel would answer
-		 * the packet with an RST. So drop the packet, unless it belongs to a local socket.
+		 * A packet without a flow normally goes to the kernel, which answers with an RST if no socket matches.
+		 * During an upgrade, that could reset a live connection whose flow has not been copied to the new table
+		 * yet. So drop the packet during an upgrade, unless a local socket matches.
 		 */
 		bool must_wait = is_expiry_paused(settings, jiffies()) && !has_local_socket(context, &scratch->packet);
 
 		return refuse(scratch, must_wait ? REASON_FLOW_PENDING : REASON_NO_FLOW);
 	}
 	/*
-	 * During an upgrade, this packet's flow may not be in the new flow table yet. Plain hashing would find the same
-	 * target again. With retries or another method, such as round robin, Weir could pick the wrong target, which
-	 * would reset the connection. So drop the packet in those cases.
+	 * During an upgrade, drop the packet rather than guess its target: its flow may not have been copied to the new
+	 * table yet, and a wrong target would reset the connection. Listeners that use plain hashing without retries
+	 * need no drop, because the hash finds the same target again.
 	 */
 	if ((is_pooled(service, settings) || service->retries) && is_expiry_paused(settings, jiffies()))
 		return refuse(scratch, REASON_FLOW_PENDING);
@@ -279,8 +281,8 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 }
 
 /*
- * Notes that a reply arrived on the wrong interface. The reply may be real, so the flow gets a longer timeout. It may
- * also be forged, so the flow can still be evicted.
+ * Handles a reply that did not arrive on the target's interface, and so may be forged. In case the reply is real, the
+ * flow gets the long timeout of an established connection.
  */
 static __always_inline void note_unproven_reply(const struct packet *packet, struct flow_entry *entry)
 {
@@ -308,8 +310,9 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	if (must_defer_to_tc(packet, &scratch->rewrite.hop))
 		return STEP_DEFER;
 	/*
-	 * Drop a SYN-ACK that arrives after the PROXY header was delivered. The client could use it to open a second
-	 * connection on this flow. That connection would have no PROXY header, because Weir sends only one per flow.
+	 * Keep a client from reaching the target without Weir's PROXY header. Weir sends one header per flow, and this
+	 * flow's header has been delivered. Another SYN-ACK could let the client open a second connection on the same
+	 * flow, so drop the SYN-ACK.
 	 */
 	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
 		return refuse(scratch, REASON_HEADER_PENDING);

@@ -76,8 +76,9 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*
-	 * The client has closed this DSR connection, but the target may still be sending. Keep the normal timeout
-	 * unless the table space for DSR and UDP flows is running low.
+	 * In direct server return (DSR), Weir sees only the client's FIN. The target may still be sending, so the flow
+	 * keeps its normal timeout. Use the short closing_timeout only if DSR and UDP flows fill a quarter of the
+	 * table.
 	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
@@ -98,13 +99,13 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 	return seems_closed && settings->closing_timeout < timeout ? settings->closing_timeout : timeout;
 }
 
-/*
- * Whether this timed-out flow counts as a failed handshake. A NAT flow does not count if it got a reply on an
- * unexpected interface: Weir does not trust such a reply, but the handshake may have succeeded.
- */
+/* Whether to report this timed-out flow as a failed handshake. */
 static __always_inline bool has_failed(const struct flow *flow)
 {
-	/* Ignore ANSWERED_UNPROVEN in DSR. Every DSR flow has that flag, so none would ever count as failed. */
+	/*
+	 * In NAT, ANSWERED_UNPROVEN means that a reply arrived on an unexpected interface. The handshake may have
+	 * succeeded, so report no failure. In DSR, the flag is always set and so says nothing about the handshake.
+	 */
 	return is_in(IN_HANDSHAKE, flow->state) && (!(flow->answered & ANSWERED_UNPROVEN) || flow->mode & MODE_DSR);
 }
 
@@ -178,18 +179,18 @@ __noinline int flow_examine(__u32 id)
 	word = flow_word(flow);
 	protocol = flow->protocol;
 	/*
-	 * Read the timestamp exactly once, and after the state. Otherwise, if another CPU is closing the flow, we could
-	 * see the new state with the old timestamp and expire the flow too early.
-	 *
-	 * This pairs with track_close(), which writes the timestamp first and the state second.
+	 * Another CPU may be closing this flow, which shortens its timeout. If we saw the new state with the old
+	 * timestamp, we would expire the flow too early. So read the state first, and then the timestamp, exactly once.
+	 * track_close() writes them in the opposite order.
 	 */
 	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
 	idle = elapsed(seen, now);
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
 		/*
-		 * Weir never sees a SYN-ACK in DSR, so has_timed_out() gives DSR flows the long established_timeout.
-		 * Apply the short syn_timeout here if the client has sent only a SYN.
+		 * A DSR flow whose client has sent only a SYN must expire after the short syn_timeout. That needs its
+		 * own test. Weir never sees a target's SYN-ACK in DSR, so has_timed_out() assumes that the handshake
+		 * succeeded, and applies the long established_timeout.
 		 */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
@@ -279,10 +280,10 @@ __noinline int bucket_examine(__u32 number)
 		if (bucket->tag[way] <= TAG_V6_ADDRESSES)
 			continue;
 		/*
-		 * Limit the flow's age (now - created) to MAX_AGE, so that it cannot wrap around.
+		 * Cap the flow's age at MAX_AGE, so that the 32-bit value never wraps around.
 		 *
-		 * The age is slightly negative if another CPU has just created the flow. Adding one second (hz) to both
-		 * sides of the comparison avoids that unsigned underflow.
+		 * Another CPU may have created the flow just after we read "now". Its negative age would look huge as
+		 * an unsigned number. The comparison adds one second (hz) to both sides to keep the age positive.
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))

@@ -45,8 +45,8 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 }
 
 /*
- * Whether the packet may have a flow although an earlier lookup found none. The lookup may have raced with another CPU,
- * or an upgrade may still be copying flows to the new table.
+ * Called before resetting a connection whose flow was not found. Returns true if the flow may exist after all: the
+ * first lookup may have raced with another CPU, or an upgrade may still be copying flows to the new table.
  */
 static __always_inline bool flow_may_appear(struct scratch *scratch)
 {
@@ -231,8 +231,8 @@ static __always_inline int hello_verdict(hook_context *context, struct scratch *
 		return TC_ACT_REDIRECT;
 	default:
 		/*
-		 * This case includes packets that Weir has consumed. TC programs usually return TC_ACT_STOLEN for
-		 * those, but TCX would then let the packet continue. So drop them instead.
+		 * Also drop packets that Weir has consumed, such as buffered client data. The usual verdict for those,
+		 * TC_ACT_STOLEN, does not stop a packet when the program is attached with TCX.
 		 */
 		return drop(binding->reason);
 	}

@@ -148,8 +148,8 @@ __noinline bool order_prefetch(__u32 first)
 		if (!bucket)
 			return false;
 		/*
-		 * Prefetch two adjacent slots, because the flow may be in either. bucket_prefetch() loads two slots
-		 * only for FAMILY_V6, so pass that value for IPv4 flows too.
+		 * The flow may be in either of two adjacent slots, so prefetch both. An IPv6 flow occupies two slots,
+		 * so passing FAMILY_V6 does that, whatever this flow's real family is.
 		 */
 		bucket_prefetch(bucket, pair_of(ids[i]), FAMILY_V6);
 	}

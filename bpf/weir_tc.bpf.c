@@ -77,8 +77,9 @@ static __always_inline int hand_over(hook_context *context)
 }
 
 /*
- * Whether a peer has already rewritten this reply's source to the VIP. If so, prepares to forward the reply unchanged.
- * The kernel would not forward it, because the VIP is also an address of this host.
+ * Handles a reply that a peer has already translated, and that passes through this host on its way to the client. Its
+ * source is the VIP, which this host also has. The kernel refuses to forward a packet from one of its own addresses, so
+ * Weir must forward the reply. Returns true for such a reply, and prepares to send it unchanged.
  */
 __noinline bool find_translated_reply(hook_context *context, struct scratch *scratch)
 {
@@ -172,8 +173,9 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	    is_left_to_other_master(context, &scratch->packet))
 		return drop(REASON_OTHER_MASTER);
 	/*
-	 * If the path MTU is below SHARED_MTU_MIN, drop an oversized full NAT reply without an ICMP error. Clients
-	 * share a NAT source address, so the target would apply one client's tiny MTU to all of them.
+	 * Keep one client's tiny path MTU from slowing down other clients. A target caches one MTU per address, and in
+	 * full NAT many clients share an address. So if the MTU is below SHARED_MTU_MIN, drop the oversized reply
+	 * without sending the target an ICMP error.
 	 */
 	if (scratch->reason == REASON_TOO_BIG &&
 	    !mode_may_report_mtu(&scratch->rewrite, scratch->rewrite.direction == DIRECTION_REPLY,

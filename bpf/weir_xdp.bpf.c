@@ -85,8 +85,8 @@ SEC("xdp.frags")
 int weir_xdp_local(struct xdp_md *context)
 {
 	/*
-	 * With "true", xdp_main() leaves a packet to TC if its checksum might be incomplete due to offloading. Only TC
-	 * can detect such a checksum reliably.
+	 * With checksum offloading, a packet can arrive before its checksum is filled in. Only TC can detect that
+	 * reliably. Passing "true" makes xdp_main() leave every suspect packet to TC.
 	 */
 	return xdp_main(context, true);
 }

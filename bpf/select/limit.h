@@ -39,15 +39,19 @@ static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, _
 {
 	for (int i = 0; i < LIMIT_TRIES; i++) {
 		/*
-		 * Read *full_at before the clock, because another CPU may update the bucket between the two reads. If
-		 * "now" were older than *full_at's last update, the code below could refill the bucket by mistake.
+		 * Read the bucket first and the clock second. In the opposite order, this race could bypass the limit:
+		 * 1. This CPU reads the clock.
+		 * 2. The clock ticks, and another CPU takes the last token, which advances *full_at.
+		 * 3. By this CPU's outdated clock, *full_at is now impossibly far in the future.
+		 * 4. This CPU therefore discards the value, and starts with a full bucket.
 		 */
 		__u64 before = *(volatile __u64 *)full_at;
 		__u64 now = bpf_jiffies64() * rate;
 		/*
-		 * "before" is the time at which the token bucket will be full. If that time has passed, the bucket is
-		 * full now. If it is impossibly far in the future, it was computed with an old rate setting, so start
-		 * again with a full bucket.
+		 * "from" is the time at which the token bucket will be full, or "now" if it is full already.
+		 *
+		 * Refilling never takes longer than "capacity". A stored time beyond that is left over from an old rate
+		 * setting, so start again with a full bucket.
 		 */
 		__u64 from = before > now && before - now <= capacity ? before : now;
 

@@ -6,15 +6,15 @@
 #include "packet/interface.h"
 
 /*
- * Tests a port's bit in the bitmap "ports". tcp_bit is PORT_LISTENER_TCP or PORT_TARGET_TCP. If the protocol is UDP,
- * the corresponding UDP bit is tested instead.
+ * Whether a listener or a target uses this port. Pass PORT_LISTENER_TCP to ask about listeners, or PORT_TARGET_TCP to
+ * ask about targets. Use these TCP constants even if the protocol is UDP.
  */
 static __always_inline bool port_filter_has(__be16 port, __u8 protocol, enum port_bit tcp_bit)
 {
 	__u32 number = bpf_ntohs(port), index = number >> 4;
 	/*
-	 * Each port has 4 bits, and a UDP bit follows its TCP bit. So compute 4 * number + (protocol != IPPROTO_TCP),
-	 * but without a branch.
+	 * The bitmap has 4 bits per port: TCP listener, UDP listener, TCP target, UDP target. The term in parentheses
+	 * is 0 for TCP and 1 for UDP, computed without a branch.
 	 */
 	__u32 shift = 4 * number + (((protocol ^ IPPROTO_TCP) + 255) >> 8);
 	const __u64 *word = bpf_map_lookup_elem(&ports, &index);
@@ -37,7 +37,7 @@ static __always_inline bool from_target_port(const struct flow_key *key)
 	return port_filter_has(key->source_port, key->protocol, PORT_TARGET_TCP);
 }
 
-/* Checks the address against a Bloom filter of the VIPs. Returns true if it is definitely absent. */
+/* Returns true if the address is definitely neither a VIP nor a NAT source address. Uses a Bloom filter. */
 static __always_inline bool cannot_be_vip(const struct settings *settings, const __be32 *address)
 {
 	__u32 sum = address_word(address);
@@ -54,8 +54,8 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 }
 
 /*
- * Whether a packet may be a full-NAT reply, addressed to a NAT source address. Despite its name, cannot_be_vip() works
- * for this quick test, because its Bloom filter also contains the NAT source addresses.
+ * Whether a packet may be a full NAT reply, that is, addressed to a NAT source address. This quick test can give false
+ * positives. It uses the Bloom filter that holds both the VIPs and the NAT source addresses.
  */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {
@@ -116,10 +116,11 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 	if (!packet)
 		return false;
 	/*
-	 * Treat every destination on lo as ours, because a local client may connect to a new VIP before Weir has
-	 * noticed it. Exclude loopback addresses such as 127.0.0.1, because a target may listen there.
+	 * A local client may connect to a new VIP before Weir has added the VIP to own_addresses. Linux routes traffic
+	 * for this host's addresses through lo, so assume that a packet on lo is for this host. Do not assume this for
+	 * loopback addresses such as 127.0.0.1, because a target may listen there.
 	 *
-	 * Limitation: if another host's address is routed to lo, it is accepted too. As a workaround, remove
+	 * Limitation: the assumption is wrong if another host's address is routed to lo. As a workaround, remove
 	 * :local-clients, add "lo" to :interfaces, and set :xdp-mode to :auto or :tc.
 	 */
 	if (service_flags & SERVICE_LOCAL_CLIENTS && packet->interface == LOOPBACK_INTERFACE &&

@@ -46,17 +46,17 @@ static __always_inline bool is_target_full(__u32 target, const struct settings *
 	return settings->flags & SETTINGS_LIMIT_CONNECTIONS && load_is_full(load_of(target));
 }
 
-/*
- * Counts a pending handshake. There are two counters: one for the current second, and one for the previous second. They
- * are rotated when a new second begins. If two CPUs rotate them at the same time, some counts may be lost, which is
- * harmless.
- */
+/* Adds a pending handshake to a target's load, for at most two seconds. */
 static __always_inline void load_add_pending(__u32 target, __u32 now)
 {
 	struct load *load = load_of(target);
 
 	if (!load)
 		return;
+	/*
+	 * Forget old handshakes when a new second begins. pending[0] counts the current second, and pending[1] the
+	 * previous one. If two CPUs do this at once, some counts may be lost, which is harmless.
+	 */
 	if (load->second != now) {
 		load->pending[1] = now - load->second == 1 ? load->pending[0] : 0;
 		load->pending[0] = 0;

@@ -36,10 +36,7 @@
  * each loop iteration separately.
  */
 #define SLOTS_PER_PART 96
-/*
- * has_slot() searches a Maglev table in parts of 96 slots. The largest table that it searches has 8,209 slots, which
- * makes 86 parts.
- */
+/* The loop bound of has_slot(). 86 parts of 96 slots cover 8,209 slots, the largest Maglev table that it searches. */
 #define PARTS_SEARCHED 86
 
 /* Returns the 16-bit value at this position in the map "members", or -1 if the position is out of range. */

@@ -17,10 +17,8 @@
 #include "select/persistence_key.h"
 
 /*
- * Compares the group's nth target with stored->address. Returns:
- *   the target's index  if the addresses match
- *   0                   if they differ
- *   -1                  if there is no nth target
+ * Checks whether the group's nth target runs on the server that a session persistence entry names. Returns the target's
+ * index if so, and 0 if not. Returns -1 if the group has no nth target.
  */
 __noinline int member_on_server(struct choice *choice, struct persistence *stored, __u32 n)
 {
@@ -68,10 +66,10 @@ static __always_inline int stored_target(struct choice *choice, struct persisten
 }
 
 /*
- * Looks up the target that a client was given in the last second or two.
+ * Returns a client's slot in a cache of the targets that were chosen in the last second or two.
  *
- * Session persistence starts only after a handshake. Without this cache, a new client's parallel connections could go
- * to different targets.
+ * The cache keeps a new client's parallel connections on one target. The session persistence table cannot do that,
+ * because a client is added to it only after a handshake has completed.
  */
 static __always_inline struct first_choice *first_choice_of(__u32 client)
 {

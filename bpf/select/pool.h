@@ -22,8 +22,8 @@
 #include "select/persistence.h"
 
 /*
- * The search for the least loaded target stops after this many targets. It continues only if all targets seen so far
- * are at their connection limits.
+ * To save time in a large group, the search for the least loaded target compares only this many targets. If all of them
+ * are at their connection limits, the search continues.
  */
 #define LEAST_LOADED_SAMPLE 64
 /*
@@ -60,7 +60,7 @@ struct search {
 	__u32 load; /* the best target's number of connections, including its pending handshakes */
 	__u16 weight; /* the best target's weight; 0 until a target has been found */
 	__u16 target;
-	/* The target that wins a tie. It comes from the Maglev table, so higher weights win more ties. */
+	/* The target that wins if loads are equal. The Maglev table picks it, which spreads ties by weight. */
 	__u16 preferred;
 	bool has_capacity; /* whether the best target is below its connection limit */
 };
@@ -151,8 +151,9 @@ static __always_inline int datagram_target(const struct packet *packet, const st
 					   struct choice *choice, const __u64 *turn)
 {
 	/*
-	 * Do not use a random number here. If the fast path cannot reach the chosen target, the slow path chooses
-	 * again. A random second choice would usually differ, so that target would get too little traffic.
+	 * Use a counter or a hash, so that selecting twice for one datagram gives the same target. The slow path
+	 * selects again whenever the fast path cannot reach a target. With random numbers, that target would lose most
+	 * of its datagrams to other targets.
 	 */
 	const __u64 number = turn ? READ_ONCE(*turn) : hash_mix(choice->slot, packet->identification);
 

@@ -11,12 +11,7 @@ static __always_inline bool is_always_answered(enum reason reason)
 	       reason == REASON_TTL_EXPIRED || reason == REASON_SYN_CHALLENGED;
 }
 
-/*
- * Whether to answer a dropped packet with an RST or an ICMP error.
- *
- * REASON_NO_TARGET can also mean that a peer's flow uses a target unknown to this node. That connection may be healthy,
- * so answer only if the listener really has no usable target.
- */
+/* Whether to answer a dropped packet with an RST or an ICMP error. */
 __noinline bool is_rejected(struct packet *packet, enum reason reason)
 {
 	const struct settings *settings = settings_find();
@@ -37,6 +32,11 @@ __noinline bool is_rejected(struct packet *packet, enum reason reason)
 			reason != REASON_OWN_CLIENT && reason != REASON_TARGET_FULL))
 		return false;
 	service = listener_find(packet);
+	/*
+	 * REASON_NO_TARGET is also given to packets of a peer's connection whose target this node does not know. That
+	 * connection may be healthy, and must not be reset. So use select_slot() to confirm that the listener really
+	 * has no usable target.
+	 */
 	return service && service->flags & SERVICE_REJECT &&
 	       (reason == REASON_OWN_CLIENT || reason == REASON_TARGET_FULL ||
 		select_slot(packet, service, settings, &choice));

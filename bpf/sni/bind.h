@@ -126,9 +126,8 @@ static __always_inline void hello_back_off(struct hello *hello, __u32 initial, c
 }
 
 /*
- * Ends an earlier connection with the same addresses and ports as "entry", if the flow table still has one. A spoofed
- * packet cannot end a connection this way, because this function runs only after the client has returned a valid SYN
- * cookie.
+ * Ends an earlier connection with the same addresses and ports as "entry", if the flow table still has one. This is
+ * safe from spoofing, because the client has already proved its address by returning a valid SYN cookie.
  */
 static __always_inline void end_previous_flow(struct hello *hello, struct flow_entry *entry)
 {

@@ -121,8 +121,8 @@ static __always_inline bool is_keepalive(const struct hello *hello, const struct
 }
 
 /*
- * Whether to drop a segment that has wrong sequence numbers. Such a segment could disturb a connection that is still
- * being set up.
+ * Whether to drop a segment that has the addresses and ports of "hello", but the wrong sequence numbers. Forwarding
+ * that segment could disturb the connection while Weir is still setting it up.
  */
 static __always_inline bool blocks_foreign(const struct hello *hello, const struct segment *segment)
 {
@@ -134,17 +134,16 @@ enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the cookie is valid, and the segment opens a new connection */
 	/*
-	 * The segment seems to belong to a new connection, but arrived out of order, so Weir drops it. Accepting any
-	 * offset in the ClientHello buffer would make SYN cookies HELLO_ROOM times easier to guess.
+	 * The cookie looks valid, but this is not the client's first segment, so Weir drops it. To keep cookies hard to
+	 * forge, only the exact first sequence number may open a connection. Accepting a range of N sequence numbers
+	 * would make a forger's guess N times as likely to succeed.
 	 */
 	COOKIE_LATER_SEGMENT,
 };
 
 /*
- * Whether the target may already have closed its socket.
- *
- * If so, a segment from the same client port may belong to a new connection. Weir must not forward such a segment on
- * the old flow, because the target would answer with an RST.
+ * Whether the target may already have closed its socket. The client may then reuse its port for a new connection, whose
+ * segments still match this old flow. Do not forward those segments: the target would reset the new connection.
  */
 static __always_inline bool target_may_have_closed(const struct flow *flow)
 {
@@ -165,15 +164,17 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * Offset 0 means that this is a client's first segment, with a valid cookie. It opens a new connection, unless
-	 * SNI routing has already created its flow. Ignore an existing flow if the client has since sent a new SYN.
+	 * Offset 0 marks a client's first segment with a valid cookie, which normally opens a connection. If SNI
+	 * routing already has a flow for these ports, the segment could belong to that flow. Then open a connection
+	 * only if the client has sent a new SYN (FLOW_REOPENING).
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * FLOW_REOPENING means that the client seemed to be reconnecting. A segment without a valid cookie shows that
-	 * the old connection is still in use, so clear the flag. Exception: if the old connection has had a FIN or RST,
-	 * the segment may just be late.
+	 * Clear FLOW_REOPENING if it was a false alarm:
+	 * 1. A SYN matched this flow, so Weir assumed that the client was reconnecting, and set the flag.
+	 * 2. Now a segment arrives without a valid cookie, so the client is still using its old connection.
+	 * Keep the flag if the flow has seen a FIN or RST, because this segment may just have been delayed.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -246,8 +247,9 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the timer for SNI timeouts. It works by looping a clone of this packet through a veth pair (see
-	 * tick.h). Weir also builds TCP segments from the clone, so skip packets with IP options.
+	 * Start the clock for SNI timeouts: a clone of this packet that loops through a veth pair (see tick.h). The
+	 * clone also serves as the buffer in which Weir builds TCP segments. A packet with IP options is unsuitable for
+	 * that.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);
@@ -272,8 +274,8 @@ static __always_inline void time_out_handshake(struct flow_entry *entry, const s
 	if (!record_peek(entry, DIRECTION_FORWARD, IN_HANDSHAKE))
 		return;
 	/*
-	 * Make the flow expire now. Each SYN retransmission has restarted its timeout, so the flow would otherwise
-	 * linger, and draining its target would take longer.
+	 * Weir has given up on this handshake, so make the flow expire now. Its own timeout would come later, because
+	 * each retransmitted SYN restarted it. Until then, the dead flow would delay a drain of its target.
 	 */
 	entry->flow.seen = jiffies() - half_open_timeout(settings, &entry->flow) - 1;
 	record_write(entry, IN_HANDSHAKE);

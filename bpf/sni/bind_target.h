@@ -27,13 +27,11 @@ static __always_inline bool confirm_spliced(struct scratch *scratch, __u8 fins)
 	return result == CONFIRM_DONE || result == CONFIRM_TABLE_FULL;
 }
 
-/*
- * Whether the target's packet acknowledges Weir's SYN. The SYN's sequence number was lowered to make room for any PROXY
- * header.
- */
+/* Whether the target's packet acknowledges the SYN that Weir sent on the client's behalf. */
 static __always_inline bool acknowledges_syn(struct scratch *scratch, const struct hello_scratch *binding,
 					     const struct hello *hello)
 {
+	/* To make room for a PROXY header of N bytes, Weir lowers the SYN's sequence number by N. Add N back here. */
 	return binding->in.acknowledgment + header_length(&scratch->entry) == hello->first;
 }
 
@@ -59,8 +57,8 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 			hello->tries = 0;
 			hello_set_timer(hello, jiffies());
 			/*
-			 * Try the next target. Weir builds its SYN by rewriting a client packet, so inject an empty
-			 * client packet to trigger the retry.
+			 * The target refused the connection, so try the next target. Weir sends a SYN only while it
+			 * handles a packet from the client. Inject an empty one, so that the retry happens now.
 			 */
 			hello_inject(context, hello, hello->spans[0].to, 0);
 			return bind_drop(binding, REASON_SYN_REFUSED);
@@ -78,8 +76,8 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 	    is_direct_reply(context, &scratch->packet))
 		return BIND_BALANCE;
 	/*
-	 * The target still has an old connection from this client port. Reset that connection (RFC 9293 section 3.5.1).
-	 * If this was our first SYN, retry at once.
+	 * The target's answer comes from an old connection with the same ports, which blocks our SYN. Reset that old
+	 * connection (RFC 9293 section 3.5.1). If we have sent only one SYN, retransmit it at once.
 	 */
 	if (hello->tries == 1)
 		hello_set_timer(hello, jiffies());
@@ -87,10 +85,10 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 }
 
 /*
- * Whether the target's packet may mark the flow as established. Always true without the PROXY protocol.
- *
- * With the PROXY protocol, the packet must be an RST or acknowledge the PROXY header. It must also pass the reverse
- * path check, so that a client cannot forge it.
+ * Whether this packet from the target is enough to mark the flow as established. Only PROXY protocol flows have
+ * conditions:
+ * - The packet must acknowledge the PROXY header, or be an RST.
+ * - It must arrive on the interface that leads to the target, so that a client cannot forge it.
  */
 static __always_inline bool may_confirm(hook_context *context, struct scratch *scratch, const struct segment *segment)
 {
@@ -160,8 +158,8 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	if (!has_pending_bytes(hello, &entry->flow))
 		return REASON_NONE; /* no record_write() needed: splice_flow() stores the flow as established */
 	/*
-	 * The client may have just used the same port to reach this target through another VIP. The target's replies
-	 * would then match both the old flow and the new one, so remove the old flow.
+	 * Remove any old flow that would match this flow's replies. A target's reply does not contain the VIP. So two
+	 * flows have identical replies if a client reuses its port to reach the same target through another VIP.
 	 */
 	resolve_conflicts(entry);
 	hello_enter(hello, STAGE_REPLAYING);
@@ -182,8 +180,8 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * If we only recently lowered the MSS that we advertise, this client may have received the old, larger MSS.
-	 * "Recently" means within the longest time that connection setup can take.
+	 * Check whether Weir may have lowered its advertised MSS after answering this client's SYN. The client would
+	 * then still use the old, larger MSS. The sum below is the longest time that can have passed since that SYN.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +

@@ -118,8 +118,9 @@ static __always_inline __u32 cookie_make(struct flow_key *key, const struct segm
 }
 
 /*
- * Checks a segment's SYN cookie. If the cookie is valid, returns the number of bytes that the client sent before this
- * segment. Otherwise the result is a random 24-bit number.
+ * Uses the SYN cookie to compute a segment's byte offset in the client's stream. The first segment has offset 0.
+ *
+ * An invalid cookie gives a random 24-bit number, which is almost always far too large to be a real offset.
  */
 static __always_inline __u32 cookie_offset(struct flow_key *key, const struct segment *segment, __u32 period)
 {

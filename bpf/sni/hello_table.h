@@ -108,16 +108,14 @@ __noinline int count_hello(__u32 proxy, __u32 outcome)
 	return 0;
 }
 
-/*
- * Frees a connection's entry. Also counts the ClientHello outcome if the connection is still in STAGE_READING. In later
- * stages, the outcome has already been counted.
- */
+/* Frees a connection's entry. */
 __noinline int hello_end(struct hello *hello, __u32 outcome)
 {
 	struct hello_set *set = hello ? set_of(hello->hash) : NULL;
 
 	if (!set || hello->stage == STAGE_DONE)
 		return 0;
+	/* Each connection is counted once in the ClientHello statistics, when it leaves STAGE_READING. */
 	if (hello->stage == STAGE_READING)
 		count_hello(hello->proxy, outcome);
 	hello->stage = STAGE_DONE;
@@ -140,8 +138,9 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot for an evicted connection's SYN cookie. Eviction loses the client's buffered data, so Weir keeps the
- * cookie to recognize the connection later and reset it.
+ * A connection that is evicted from this table loses its buffered data, so Weir must reset it when the client next
+ * sends a segment. Weir recognizes that segment by the connection's SYN cookie. Returns the place where the cookie is
+ * saved.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -171,8 +170,8 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
 	/*
-	 * If this connection was evicted earlier, it no longer needs a reset. The client is resending from its first
-	 * byte, so no data is lost.
+	 * Weir normally resets a connection that was evicted from this table, because its buffered data is lost. But
+	 * this client is sending its data from the first byte, so cancel any pending reset.
 	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;

@@ -46,8 +46,8 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 	__u32 offered = offered_mss(learnt, hello->arrival.family, settings);
 
 	/*
-	 * Ignore the target's MSS unless it is below the client's, because a target may just echo the client's value.
-	 * Remembering an echoed value would let one client lower the MSS for all clients.
+	 * Learn only an MSS that is the target's own limit. Some targets just echo the client's MSS, and learning that
+	 * value would let one client lower the MSS for all clients. A value below the client's MSS cannot be an echo.
 	 */
 	if (mss >= hello->client_mss || mss >= mss_of(ETH_DATA_LEN, hello->arrival.family))
 		return false;
@@ -65,8 +65,9 @@ static __always_inline void learn_sack(struct target_options *learnt, const stru
 				       const struct segment *syn_ack, const struct settings *settings)
 {
 	/*
-	 * While Weir offers no SACK, it cannot see whether the target still declines SACK. But Linux with SYN cookies
-	 * declines window scaling too. So if the target declines scaling, keep SACK off for another day.
+	 * Once SACK is off, our SYNs no longer request it, so a SYN-ACK cannot show whether the target would accept it.
+	 * Use window scaling as a stand-in, because a Linux target that is using SYN cookies declines both options.
+	 * SACK stays off for as long as the target keeps declining window scaling, plus one day.
 	 */
 	bool declines_scale = cookie_scale(hello->cookie) != NO_SCALE && syn_ack->scale == NO_SCALE;
 

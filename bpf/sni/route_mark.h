@@ -3,11 +3,11 @@
  * Records each flow's SNI route, so that the route can be shown when connections are listed. The flow record has no
  * space left, so the routes are kept in an array indexed by flow ID.
  *
- * Each element holds hash(route name) XOR the flow's TCP sequence offset. Thanks to the XOR, an element need not be
- * cleared when its flow ends. A later flow with the same ID has a different offset, so the stale element decodes to no
- * known route.
+ * Flow IDs are reused, and an element is not cleared when its flow ends. To keep a new flow from showing an old flow's
+ * route, each element is encoded with a key that differs between flows: the TCP sequence offset. Decoding an element
+ * with the wrong key gives no known route.
  *
- * The array survives an upgrade, so the formula must not change.
+ * The encoding is hash(route name) XOR sequence offset. It must not change, because the array survives an upgrade.
  */
 #ifndef WEIR_SNI_ROUTE_MARK_H
 #define WEIR_SNI_ROUTE_MARK_H

@@ -128,14 +128,16 @@ static __always_inline bool tags_push(hook_context *context, const struct arriva
 /*
  * Resizes the packet to "length" bytes, or as close as the kernel allows. "transport" is the offset of the transport
  * header.
- *
- * The first bpf_skb_adjust_room() call removes the headers, which makes the kernel cancel any pending checksum offload.
- * The second call adds the space back, because bpf_skb_change_tail() could otherwise fail on older kernels.
  */
 __noinline bool buffer_resize(hook_context *context, __u32 transport, __u32 length)
 {
 	int cut = transport + 2;
 
+	/*
+	 * Weir computes the new segment's checksum itself, so any pending checksum offload must be cancelled. The
+	 * kernel does that when the headers are removed, so remove "cut" bytes. Then add the space back, because the
+	 * final resize could otherwise fail on older kernels.
+	 */
 	return tags_pop(context) && !bpf_skb_change_tail(context, ETH_HLEN + sizeof(struct ipv6hdr) + cut, 0) &&
 	       !bpf_skb_adjust_room(context, -cut, BPF_ADJ_ROOM_MAC, 0) &&
 	       !bpf_skb_adjust_room(context, cut, BPF_ADJ_ROOM_MAC, 0) &&

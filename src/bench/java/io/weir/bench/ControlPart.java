@@ -55,8 +55,8 @@ record ControlPart(ControlBenchmark benchmark, Optional<Baseline> baseline, Opti
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        // To check scaling, each workload is compared with a workload a tenth of its size. This map is keyed by the
-        // larger size: the results for size 100 are stored under 1,000.
+        // To check scalability, each workload is compared with one that is ten times smaller. For example,
+        // tenthSizeRows.get(1000) returns the results for size 100.
         Map<Integer, List<Row>> tenthSizeRows = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);

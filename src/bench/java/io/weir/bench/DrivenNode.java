@@ -141,8 +141,9 @@ final class DrivenNode implements AutoCloseable {
                 }
                 send(frameForFlow(Frame.toVip(addresses, Frame.ACK, 2, 1001), addresses, flow), clientIfindex);
             }
-            // The packet generator overwrites each frame's client address and port, at offsets that we supply. This
-            // reply is already addressed correctly. So supply offsets 6 and 10, which overwrite only the source MAC.
+            // Keep the packet generator from changing this reply's destination, which is already correct. The generator
+            // always writes a client address and port into a frame. Offsets 6 and 10 divert those writes into the
+            // source MAC, where they do no harm.
             return fromTarget(
                     new Frame(replyTo(forwarded, Frame.fromTarget(addresses, Frame.ACK, 1001, 2), addresses), 6, 10));
         });

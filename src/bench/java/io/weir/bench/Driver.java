@@ -95,8 +95,8 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * Attaches the packet generator to an idle interface, so that it stays registered in the kernel's XDP dispatcher.
-     * Otherwise every test run would spend time registering and unregistering it.
+     * Speeds up test runs by attaching the packet generator to an idle interface. The kernel normally registers an XDP
+     * program before each test run, and unregisters it afterwards. An attached program stays registered.
      */
     BpfLink attachTo(int interfaceIndex) {
         return BpfLink.xdp(object.program("drive"), interfaceIndex, Xdp.Mode.NATIVE);
@@ -132,8 +132,8 @@ final class Driver implements AutoCloseable {
             long first = plan.get("sequence");
             for (Step step : traffic.steps()) {
                 plan.set("sequence", first);
-                // driver.bpf.c records a packet's NAT source address only when it sends the next packet. So recording
-                // needs one extra packet at the end.
+                // Send one extra packet when recording NAT source addresses, or the last flow's address would be
+                // missing. driver.bpf.c saves each packet's address only when it starts on the next packet.
                 nanos += runStep(
                         step, step.natSourceAction() == NatSourceAction.RECORD ? BATCH_FLOWS + 1 : BATCH_FLOWS, action);
             }
@@ -165,8 +165,8 @@ final class Driver implements AutoCloseable {
 
     /** XDP_TX counts as XDP_REDIRECT, because both forward the packet. */
     private static boolean isExpectedAction(int action, int expected) {
-        // The benchmark injects some replies on the same interface by which they will leave, so the program returns
-        // XDP_TX for them.
+        // A program forwards with XDP_TX if the packet leaves through the interface on which it arrived. That is the
+        // case for some of the replies that the benchmark injects.
         return action == expected || (expected == XDP_REDIRECT && action == XDP_TX);
     }
 

@@ -282,8 +282,8 @@ final class Packets implements Part {
 
     static InterleavedRunner.Variant establishedVariant(
             Addresses addresses, int program, Direction direction, int flows, Runnable refreshTimestamps) {
-        // With many flows, refresh their timestamps before each run. Otherwise the data path would update them during
-        // the run, and these writes would skew the result.
+        // The data path rewrites a flow's last-seen time when it is stale. With many flows, these writes would skew the
+        // result, so refresh all timestamps before each run.
         return new InterleavedRunner.Variant(
                 Driver.Plan.of(addresses, direction.step(addresses), flows),
                 program,

@@ -14,8 +14,8 @@ final class Reloads implements Part {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
-     * The performance goal for a reload: each changed weight may take the time of this many memory accesses. At 100 ns
-     * per access, that is 0.31 ms.
+     * The time that a reload may take per changed weight. The unit is one memory access, so that the goal scales with
+     * the machine's speed. At 100 ns per access, the limit is 0.31 ms.
      */
     private static final int ACCESSES_PER_WEIGHT = 3_100;
 

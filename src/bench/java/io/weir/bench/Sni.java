@@ -161,8 +161,8 @@ final class Sni implements Part {
     }
 
     /**
-     * Measures TCP throughput twice: first without NIC offloads, then with them. The second run leaves out the XDP load
-     * balancers, because XDP would see packets before their offloaded checksums are filled in.
+     * Measures TCP throughput twice: first without NIC offloads, then with them. Offloads produce packets with
+     * unfinished checksums, which XDP cannot handle. So the second run leaves out the XDP load balancers.
      */
     private static void measureThroughput(
             Site site, TlsEndpoints endpoints, List<Contender> contenders, Effort effort, Consumer<Row> rows) {

@@ -16,8 +16,8 @@ import java.util.stream.IntStream;
 /**
  * Sets up the load balancers for the SNI benchmark, with and without SNI routing.
  *
- * <p>Each SNI configuration has ten routes, of which nine lead to a closed port. The default target is a closed port
- * too. So a connection succeeds only if the load balancer has read the server name.
+ * <p>To prove that a load balancer really reads the server name, only one of its ten SNI routes leads to the server.
+ * The other nine, and the default target, lead to a closed port.
  */
 final class SniContenders {
 

@@ -23,8 +23,8 @@ final class Soak {
     private static final int CONNECTIONS = 100;
 
     /**
-     * A shell script that sets its session's nice value to $1, and then spins forever. With autogroup scheduling, a
-     * process's own nice value would count only within its session; see sched(7).
+     * A shell script that burns CPU at the nice value $1. With autogroup scheduling, Linux divides CPU time between
+     * sessions first (see sched(7)). So the script sets the nice value of its whole session.
      */
     private static final String BUSY_LOOP =
             "if [ -e /proc/self/autogroup ]; then echo \"$1\" >/proc/self/autogroup; fi; while :; do :; done";

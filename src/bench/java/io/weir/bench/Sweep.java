@@ -15,8 +15,8 @@ final class Sweep implements AutoCloseable {
     private static final int SLICES = 256;
 
     /**
-     * The number of full table scans to average. The measurement does not begin and end exactly at a scan boundary, and
-     * averaging keeps the resulting error small.
+     * The number of full flow table scans to time. The measurement can start and stop in the middle of a scan, so
+     * timing a single scan would be inaccurate.
      */
     private static final int SCANS = 8;
 

@@ -67,8 +67,8 @@ final class MetricsHandler extends Handler.Abstract {
     }
 
     /**
-     * Reads the metrics, and then charges their size to the memory budget. The size is not known in advance, so
-     * concurrent reads could exceed the budget. That is why this method is synchronized.
+     * Reads the metrics, and reserves heap for them afterwards, once their size is known. The method is synchronized,
+     * so that only one scrape at a time can hold memory that it has not reserved.
      */
     private synchronized Scrape read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {

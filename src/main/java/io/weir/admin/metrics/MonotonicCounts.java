@@ -58,8 +58,8 @@ final class MonotonicCounts<K, S> {
             for (Map.Entry<S, long[]> before : last.entrySet()) {
                 long[] row = current.get(before.getKey());
                 isSame &= Arrays.equals(row, before.getValue());
-                // A target's counters restart at 0 when it gets a new index in the BPF map. If one of them has
-                // decreased, assume that they have all restarted.
+                // Carry over the last values of removed or reset counters, so that totals never fall. If one counter
+                // fell, assume that all restarted at 0, as they do when a target gets a new index in the BPF map.
                 if (row == null || hasDecreased(row, before.getValue())) {
                     add(offsets, before.getValue());
                 }
@@ -104,8 +104,8 @@ final class MonotonicCounts<K, S> {
         }
         keysUpdatedInScrape += counters.lastScrape == currentScrape ? 0 : 1;
         counters.lastScrape = currentScrape;
-        // Never clear this flag. After a target is removed, endScrape() uses the flag to tell a configured target from
-        // a discovered one.
+        // Keep the flag set even after the target leaves the configuration. endScrape() needs it then, because it
+        // remembers more totals of formerly configured targets than of discovered ones.
         counters.wasConfigured |= isConfigured;
         return counters.update(rows);
     }

@@ -43,8 +43,8 @@ public record ConnectionRoutes(ManagedNode node) {
     private static final int DEFAULT_LIMIT = 100;
 
     /**
-     * The cursor for the first page. A query without a cursor would return the same page, but would not cache its scan
-     * of the flow table for later pages.
+     * A cursor that sorts before every connection. Using it for the first page speeds up the later pages, because only
+     * a query with a cursor caches its scan of the flow table.
      */
     private static final Cursor START = Cursor.parse("0.0.0.0:0,0.0.0.0:0,tcp");
 

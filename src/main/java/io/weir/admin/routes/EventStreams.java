@@ -232,8 +232,8 @@ public final class EventStreams implements AutoCloseable {
         private static final int MAX_EVENTS = 100;
 
         /**
-         * The number of route events to keep. They have their own limit, because one reload can cause thousands and
-         * would evict all other events.
+         * The number of route change events to keep in the history. One reload can change thousands of routes, so
+         * without a separate limit these events would push out all others.
          */
         private static final int MAX_ROUTE_EVENTS = 20;
 

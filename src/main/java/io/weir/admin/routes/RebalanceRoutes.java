@@ -54,8 +54,8 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
     private void runSteps(RunningRebalance rebalance, OutputStream out) throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.whileAuthorized();
         while (true) {
-            // If the client has disconnected, the first write still succeeds and only the second fails. This keepalive
-            // adds a write, so that we notice a disconnect one step earlier.
+            // Send a keepalive, so that the rebalance stops one step sooner if the HTTP client has disconnected. It
+            // takes two writes to detect a closed TCP connection, because the first still succeeds.
             EventStreams.send(out, ": alive\n\n");
             long startMs = System.nanoTime() / 1_000_000;
             RebalanceView view = isAuthorized.getAsBoolean()

@@ -83,8 +83,8 @@ final class KeyLockout {
     }
 
     /**
-     * Checks an API key after a short delay, to slow down guessing. Used for local callers, who share one address and
-     * so must not be locked out.
+     * Slows down key guessing by local callers, by delaying each check. They all share one address, so locking out one
+     * of them would lock out all.
      */
     Access checkThrottled(String key, ApiKeys keys) {
         throttle.lock();
