@@ -81,8 +81,8 @@ static __always_inline bool may_await_upgrade(hook_context *context, struct scra
 	    !to_listener_port(key) && is_target_host(packet->family, key->source))
 		return true;
 	/*
-	 * A reply on its way to a remote client need not be dropped at ingress, because the egress program can still
-	 * translate it. An upgrade replaces the egress program last, so that program still has the old flow table.
+	 * The egress program can still translate a plain NAT reply to a remote client, so let that reply pass at
+	 * ingress. An upgrade replaces the egress program last, so that program still has the old flow table.
 	 */
 	if (!hook_is_egress(packet) && !is_own_address(packet->family, key->destination))
 		return false;
@@ -281,8 +281,8 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 }
 
 /*
- * Handles a reply that did not arrive on the target's interface, and so may be forged. In case the reply is real, the
- * flow gets the long timeout of an established connection.
+ * Handles a reply that did not arrive on the target's interface. The reply may be real, so the flow gets the long
+ * established_timeout. The reply may also be forged, so the flow can still be evicted.
  */
 static __always_inline void note_unproven_reply(const struct packet *packet, struct flow_entry *entry)
 {

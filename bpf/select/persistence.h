@@ -17,8 +17,8 @@
 #include "select/persistence_key.h"
 
 /*
- * Checks whether the group's nth target runs on the server that a session persistence entry names. Returns the target's
- * index if so, and 0 if not. Returns -1 if the group has no nth target.
+ * Compares the group's nth target with the address in a session persistence entry. Returns the target's index if the
+ * addresses match, and 0 if not. Returns -1 if the group has no nth target.
  */
 __noinline int member_on_server(struct choice *choice, struct persistence *stored, __u32 n)
 {

@@ -151,9 +151,9 @@ static __always_inline int datagram_target(const struct packet *packet, const st
 					   struct choice *choice, const __u64 *turn)
 {
 	/*
-	 * Use a counter or a hash, so that selecting twice for one datagram gives the same target. The slow path
-	 * selects again whenever the fast path cannot reach a target. With random numbers, that target would lose most
-	 * of its datagrams to other targets.
+	 * Use a counter or a hash, so that the choice is repeatable. If the fast path cannot reach the chosen target,
+	 * the slow path chooses again. A random second choice would usually differ, so that target would get too little
+	 * traffic.
 	 */
 	const __u64 number = turn ? READ_ONCE(*turn) : hash_mix(choice->slot, packet->identification);
 

@@ -33,9 +33,9 @@ __noinline bool is_rejected(struct packet *packet, enum reason reason)
 		return false;
 	service = listener_find(packet);
 	/*
-	 * REASON_NO_TARGET is also given to packets of a peer's connection whose target this node does not know. That
-	 * connection may be healthy, and must not be reset. So use select_slot() to confirm that the listener really
-	 * has no usable target.
+	 * REASON_NO_TARGET can also mean that a peer's connection uses a target unknown to this node. That connection
+	 * may be healthy, and must not be reset. So use select_slot() to confirm that the listener really has no usable
+	 * target.
 	 */
 	return service && service->flags & SERVICE_REJECT &&
 	       (reason == REASON_OWN_CLIENT || reason == REASON_TARGET_FULL ||

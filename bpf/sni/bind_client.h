@@ -121,7 +121,7 @@ static __always_inline bool is_keepalive(const struct hello *hello, const struct
 }
 
 /*
- * Whether to drop a segment that has the addresses and ports of "hello", but the wrong sequence numbers. Forwarding
+ * Whether to drop a segment that has this connection's addresses and ports, but the wrong sequence numbers. Forwarding
  * that segment could disturb the connection while Weir is still setting it up.
  */
 static __always_inline bool blocks_foreign(const struct hello *hello, const struct segment *segment)
@@ -142,8 +142,10 @@ enum cookie_match {
 };
 
 /*
- * Whether the target may already have closed its socket. The client may then reuse its port for a new connection, whose
- * segments still match this old flow. Do not forward those segments: the target would reset the new connection.
+ * Whether the target may already have closed its socket.
+ *
+ * If so, a segment from the same client port may belong to a new connection. Do not forward that segment on the old
+ * flow: the target would answer with an RST.
  */
 static __always_inline bool target_may_have_closed(const struct flow *flow)
 {
@@ -247,9 +249,8 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the clock for SNI timeouts: a clone of this packet that loops through a veth pair (see tick.h). The
-	 * clone also serves as the buffer in which Weir builds TCP segments. A packet with IP options is unsuitable for
-	 * that.
+	 * Start the timer for SNI timeouts. It works by looping a clone of this packet through a veth pair (see
+	 * tick.h). Skip a packet with IP options, because Weir also builds TCP segments from the clone.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);

@@ -115,7 +115,7 @@ __noinline int hello_end(struct hello *hello, __u32 outcome)
 
 	if (!set || hello->stage == STAGE_DONE)
 		return 0;
-	/* Each connection is counted once in the ClientHello statistics, when it leaves STAGE_READING. */
+	/* In later stages, the ClientHello's outcome has already been counted. */
 	if (hello->stage == STAGE_READING)
 		count_hello(hello->proxy, outcome);
 	hello->stage = STAGE_DONE;
@@ -138,9 +138,10 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * A connection that is evicted from this table loses its buffered data, so Weir must reset it when the client next
- * sends a segment. Weir recognizes that segment by the connection's SYN cookie. Returns the place where the cookie is
- * saved.
+ * Returns the slot that stores an evicted connection's SYN cookie.
+ *
+ * Eviction loses the client's buffered data, so Weir must reset the connection. The cookie lets Weir recognize the
+ * client's next segment and answer with an RST.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {

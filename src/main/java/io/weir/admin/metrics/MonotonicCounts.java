@@ -104,8 +104,8 @@ final class MonotonicCounts<K, S> {
         }
         keysUpdatedInScrape += counters.lastScrape == currentScrape ? 0 : 1;
         counters.lastScrape = currentScrape;
-        // Keep the flag set even after the target leaves the configuration. endScrape() needs it then, because it
-        // remembers more totals of formerly configured targets than of discovered ones.
+        // Never clear this flag. After the target is removed, endScrape() uses the flag to choose between the limits
+        // MAX_REMOVED and MAX_REMOVED_DISCOVERED.
         counters.wasConfigured |= isConfigured;
         return counters.update(rows);
     }

@@ -83,8 +83,8 @@ final class KeyLockout {
     }
 
     /**
-     * Slows down key guessing by local callers, by delaying each check. They all share one address, so locking out one
-     * of them would lock out all.
+     * Checks a local caller's API key after a short delay, to slow down guessing. Local callers share one address, so a
+     * lockout would block them all.
      */
     Access checkThrottled(String key, ApiKeys keys) {
         throttle.lock();
