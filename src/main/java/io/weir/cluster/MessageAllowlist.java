@@ -140,8 +140,8 @@ final class MessageAllowlist {
     }
 
     /**
-     * Whether {@code type} serializes ints only as collection sizes. The decoder can then validate each int, because a
-     * collection cannot have more elements than the message has bytes left.
+     * Whether every int in the serialized form of {@code type} is a collection size. If so, the decoder can reject
+     * forged sizes: any int that exceeds the number of bytes left in the message.
      */
     static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;

@@ -111,10 +111,10 @@ public final class Changes {
                 compare(path + "." + key, old.get(key), current.get(key));
             }
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // Treat a missing list as empty, so that each SNI route is reported separately. Do not do this for
-            // :source-routes: API clients expect adding or removing that list to be a single change.
+            // When the whole :sni-routes list is added or removed, report one change per route.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (!Objects.equals(before, after)) {
+            // Report one change. API clients expect this even when a whole :source-routes list is added or removed.
             boolean needsRestart =
                     RESTART_BY_PATH.getOrDefault(path, Restart.NO).isNeeded(before, after) && isInEffect(path);
             result.add(new Change(path, text(path, before), text(path, after), needsRestart));

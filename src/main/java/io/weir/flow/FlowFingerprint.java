@@ -34,8 +34,8 @@ final class FlowFingerprint {
         long withClient = add(mix(secret + protocolAndPorts), flow.client().address());
         long identity = add(withClient, flow.vip().address()) & ~DETAIL_MASK;
         Endpoint target = flow.target();
-        // Hash the target together with the flow's identity. Otherwise the XOR checksum of a bucket would not change if
-        // two flows swapped their targets.
+        // Nodes compare the XOR of many fingerprints, and must notice if two flows have swapped targets. XOR ignores
+        // order, so mix in "identity" to make the same target hash differently in each flow.
         long details = mix(add(secret ^ identity, target.address()) + target.port() + splice(flow) + mode(flow))
                 & DETAIL_MASK
                 & ~1;
@@ -43,12 +43,11 @@ final class FlowFingerprint {
         return fingerprint == 0 ? DETAIL_MASK + 1 : fingerprint; // zero is reserved for empty slots
     }
 
-    /**
-     * Packs the flow's TCP sequence offset and window scales into a long for hashing. The low 16 bits stay free for the
-     * target's port. Returns 0 for flows without SNI routing, to keep their hashes compatible with older Weir versions.
-     */
+    /** Packs an SNI-routed flow's TCP sequence offset and window scales into a long for hashing. */
     private static long splice(FlowRecord flow) {
         Flow.Splice splice = flow.splice().orElse(null);
+        // Flows without SNI routing get 0, so that older Weir versions compute the same hash for them.
+        // The low 16 bits are left free for the target's port.
         return splice == null ? 0 : (long) splice.offset() << 24 | (long) splice.scales() << 16;
     }
 

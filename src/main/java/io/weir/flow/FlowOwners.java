@@ -36,12 +36,9 @@ record FlowOwners(
         }
     }
 
-    /**
-     * Tells the peers that a flow is closing. Events can arrive out of order, so first check that the flow still
-     * exists.
-     */
+    /** Tells the peers that a flow has seen a FIN or RST. */
     void closeFlagsChanged(FlowRecord flow, long eventAt, long now) {
-        // Skip a flow that was already deleted, because sending its FIN and RST flags would make the peers recreate it.
+        // This event can arrive after the flow was deleted. Ignore it then, or the peers would recreate the flow.
         if (index.flows().containsExact(index.flows().of(flow))) {
             for (OutgoingStream peer : outgoing.values()) {
                 if (peer.link.readsCloseFlags()) {
@@ -52,9 +49,12 @@ record FlowOwners(
     }
 
     /**
-     * Removes a stale flow from peers that run an older Weir version. Normally, a new flow overwrites the old flow with
-     * the same key. But a peer never receives a flow of an unsupported {@link FlowKind}, so it needs a close event for
-     * the old flow.
+     * Keeps a peer with an older Weir version from holding a stale flow:
+     * <ol>
+     * <li>The peer stores a copy of flow A.
+     * <li>On this node, flow B replaces A. Normally, sending B would overwrite the peer's copy too.
+     * <li>But the peer does not support B's {@link FlowKind}. So this method sends a close event for A instead.
+     * </ol>
      */
     private void closeReplaced(FlowRecord flow, long eventAt, long now) {
         if (flow.kind() != FlowKind.PLAIN && index.contains(flow)) {

@@ -51,8 +51,9 @@ final class OrphanedFlows {
         divide(owner, survivors, now);
         absentPeers.forEach((other, absent) -> {
             if (absent.isDivided() && !other.equals(owner)) {
-                // Another peer left earlier, and its flows were divided among the nodes. The node that has now died may
-                // not have taken its share, so divide those flows again.
+                // Divide an earlier peer's flows again, or some could be left without an owner:
+                // 1. Node A leaves, and the other nodes divide A's flows among themselves.
+                // 2. Node B dies before it has taken over its share.
                 claim(other, survivors);
             }
         });

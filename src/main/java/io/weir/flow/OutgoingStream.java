@@ -202,8 +202,8 @@ final class OutgoingStream {
         if (state == State.HELLO_SENT && now - lastHello >= HELLO_RETRY_NANOS && queue.isEmpty()) {
             sendHello(now);
         }
-        // Repeat HELLO as a keepalive, so that the peer keeps waiting for our flows.
-        // Otherwise the peer would give up, and report itself ready without those flows.
+        // Tell the peer that our flows are still coming, by repeating HELLO until the table scan starts. Otherwise the
+        // peer would stop waiting, and declare itself ready for a failover without our flows.
         if (state == State.WAITING && now - lastHello >= HELLO_RETRY_NANOS && inFlight.isEmpty()) {
             enqueueHello(now);
         }

@@ -167,10 +167,7 @@ final class ConnectionsCommand extends PrintingCommand {
         }
     }
 
-    /**
-     * Prints the connections. If the admin API is unreachable, the command normally starts again and reads the BPF
-     * maps. Once a row has been printed, this method prevents that fallback, so that no row appears twice.
-     */
+    /** Prints the connections, and returns their number. */
     private static long print(ConnectionPrinter printer, Runnable list) {
         try {
             list.run();
@@ -178,6 +175,8 @@ final class ConnectionsCommand extends PrintingCommand {
             if (printer.rowCount() == 0) {
                 throw e;
             }
+            // Make the failure final. After an "API unreachable" error, the caller would list the connections again
+            // from the BPF maps, and so repeat the rows that are already printed.
             String printed = Plural.of(printer.rowCount(), "connection");
             throw CommandFailure.failed("the list was interrupted after " + printed + ": " + e.getMessage(), e);
         }

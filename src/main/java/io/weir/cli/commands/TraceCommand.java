@@ -134,13 +134,12 @@ final class TraceCommand extends NodeCommand {
     private static String format(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // Direct server return leaves a packet's addresses unchanged, so print the target separately. Exclude two other
-        // kinds of unchanged packet:
-        // - ICMP errors, which may be going to the client
-        // - packets that Weir will fragment first and translate later
+        // With direct server return, the packet's addresses do not show which target was chosen, so print the target.
         if (out.equals(in)
                 && packet.verdict().equals(Reason.Verdict.FORWARDED.text())
+                // A packet that Weir fragments only looks like DSR: its addresses are translated later.
                 && !packet.reason().equals(Optional.of(Reason.FRAGMENTED.text()))
+                // An ICMP error may be going to the client instead of the target.
                 && !packet.in().icmp()) {
             out = "to " + packet.target().orElse("-");
         }

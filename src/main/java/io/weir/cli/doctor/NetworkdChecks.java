@@ -31,11 +31,9 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> ifindexOf)
     /** The directories of drop-in files. A drop-in overrides one of the same name in an earlier directory. */
     private static final List<String> DROP_IN_ROOTS = List.of("usr/lib", "usr/local/lib", "run", "etc");
 
-    /**
-     * Warns if systemd-networkd would remove this address. The suggested fix is normally a static Address= line. For a
-     * keepalived VIP it is KeepConfiguration=yes, because a static VIP would stay on a host that becomes VRRP backup.
-     */
+    /** Warns if systemd-networkd would remove this address, and suggests a fix. */
     Optional<Finding> of(IpAddress address, String interfaceName, boolean isManagedByKeepalived) {
+        // Never suggest Address= for a keepalived VIP: the host would then keep the VIP even as VRRP backup.
         String fix = isManagedByKeepalived ? "KeepConfiguration=yes" : "Address=" + Cidr.of(address);
         return networkFile(interfaceName)
                 .filter(file -> !keepsAddress(settings(file), address))
@@ -75,9 +73,8 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> ifindexOf)
 
     private static boolean keepsAddress(String settings, IpAddress address) {
         String keepMode = values(settings, "KeepConfiguration").reduce("no", (_, later) -> later);
-        // KeepConfiguration=static protects only IPv4 VIPs. Our IPv6 VIPs are marked as deprecated (preferred_lft 0),
-        // and networkd still removes such addresses.
         return keepMode.matches("(?i)yes|true|on|1")
+                // "static" does not protect deprecated addresses (preferred_lft 0), such as Weir's IPv6 VIPs.
                 || (keepMode.equals("static") && address.family() == IpAddress.Family.V4)
                 || values(settings, "Address")
                         .map(value -> IpAddress.tryParse(value.replaceFirst("/.*", "")))

@@ -126,8 +126,8 @@ record RouteChecks(
     }
 
     /**
-     * Whether the backend's reply arrived on an interface where Weir can translate it. The interface that leads to the
-     * backend always qualifies. Any other interface qualifies unless the proxy listens on it.
+     * Whether the backend's reply arrived where Weir can translate it: on the interface that leads to the backend, or
+     * on an interface where the proxy has no listener.
      */
     private static boolean hasReturned(ProbeSet set, Set<String> arrivedOn) {
         var listening = set.backend().proxy().listen().interfaces();

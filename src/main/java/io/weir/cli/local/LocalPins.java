@@ -69,8 +69,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.of(() -> {
-            // The operator should move the VIPs away before stopping a running node. So report the VIPs first, before
-            // PinLock.acquire() fails because the node is running.
+            // Give advice in a safe order: first "move the VIPs away", then "stop the node". The second message comes
+            // from PinLock.acquire() below, so check a running node's VIPs before that call.
             if (!force && PinLock.holderPid(pinPath).isPresent()) {
                 requireNoVips();
             }

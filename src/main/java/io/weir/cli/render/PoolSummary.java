@@ -26,8 +26,8 @@ final class PoolSummary {
             try {
                 return pools.get();
             } catch (CommandFailure e) {
-                // Older nodes lack the "pools" endpoint and answer with 404. To detect that case, repeat the request
-                // with find(), which returns empty for a 404. Rethrow any other error.
+                // Fall back only if the node is too old to have the "pools" endpoint. Such a node answers 404, for
+                // which find() returns empty.
                 if (e.exitCode() != ExitCode.FAILED || node.find("pools").isPresent()) {
                     throw e;
                 }

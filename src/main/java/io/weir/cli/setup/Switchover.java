@@ -65,8 +65,8 @@ public final class Switchover {
                 .filter(network::isUsedElsewhere)
                 .toList();
         int port = Cluster.DEFAULT.bindPort();
-        // Reject a NAT source address that another host already uses. If the peer already runs Weir, only warn: the
-        // peer may be the VRRP master, and is then supposed to have the address.
+        // A NAT source address that another host uses is an address conflict. But a peer that already runs Weir may
+        // rightly hold the address as VRRP master. So if the peer's cluster port answers, only warn.
         if (!inUse.isEmpty()
                 && !(peer.isPresent() && network.canConnect(new Endpoint(peer.get(), Optional.empty(), port)))) {
             throw CommandFailure.usage("--source-address: another host already has " + inUse.getFirst()

@@ -137,8 +137,8 @@ final class FactStore {
     }
 
     /**
-     * Returns the keys of entries that will soon expire. To keep such an entry, this node needs a peer to confirm that
-     * the entry's target is still configured.
+     * Lists the entries to ask a peer about before they expire. This node also stores state for targets that only other
+     * nodes have configured, but needs regular confirmation that those targets still exist.
      */
     List<FactKey> unconfirmed(long now) {
         return entries.values().stream()

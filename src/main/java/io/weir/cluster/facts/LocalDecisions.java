@@ -172,8 +172,8 @@ final class LocalDecisions {
     }
 
     /**
-     * Returns this node's failed health checks that contradict a provisional "healthy" report. A report is provisional
-     * if, for example, its sender has stopped checking the target.
+     * Returns the failed checks that this node must report in order to correct its peers. A peer can call a target
+     * healthy without verifying it, for example after the peer has stopped checking that target.
      */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();

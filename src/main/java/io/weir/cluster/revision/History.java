@@ -93,8 +93,8 @@ public record History(Map<String, Header> byId) {
         Set<String> settled = byId.values().stream()
                 .flatMap(header -> header.discards().stream())
                 .collect(Collectors.toSet());
-        // A discarded revision must not be reported as a conflict again. But a reinstalled node recreates its first
-        // revision under a new id. So recognize discarded first revisions by their text hash too.
+        // Do not alert the operator twice about the same conflict. A reinstalled node submits its initial configuration
+        // again under a new id, so recognize that configuration by its text.
         Set<String> settledFirstTexts = byId.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::baseHash)
@@ -114,13 +114,13 @@ public record History(Map<String, Header> byId) {
     }
 
     /**
-     * Whether a node's first revision has the same text as a revision in {@code chain}, apart from the access lists.
-     * Reinstalling or upgrading a node can create such a duplicate, so it does not count as a conflict.
+     * Whether a node's initial revision is a harmless duplicate of a revision in {@code chain}, ignoring access lists.
+     * Reinstalling or upgrading a node can create such a duplicate.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // Do report a conflict if two nodes of a new cluster each started with their own access lists. A
-                // cluster is new if it has only one revision.
+                // The lists do matter in a new cluster, which has only one revision. If two of its nodes each started
+                // with their own access lists, report a conflict.
                 .filter(winner -> chain.size() > 1 || !first.isFirstWithLists() || !winner.isFirstWithLists())
                 .anyMatch(winner -> first.baseHash().equals(winner.baseHash()));
     }
@@ -131,8 +131,8 @@ public record History(Map<String, Header> byId) {
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // Once old revisions have been pruned, a lower revision number is not enough: a conflicting revision can have
-        // one too. So also compare the creation times. An ancestor is never newer than its descendants.
+        // A revision that was created after "oldest" cannot be its ancestor, even if it has a lower number. This test
+        // is needed once the history has been pruned, because the parent links that would tell are then gone.
         boolean isNewerChange = chain.size() >= retention(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().timeMs() > oldest.origin().timeMs();

@@ -39,8 +39,10 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
     private static final int BLOCK_BYTES = 4096;
 
     /**
+     * Identifies the configuration revision that a node was running.
+     *
      * @param unresolved the host names that failed to resolve
-     * @param encoded the serialized revision, or only its header if the entry was read from the file {@code onDisk}
+     * @param encoded the serialized revision. Only its header survives a reboot
      */
     public record Entry(String id, String textHash, Set<String> unresolved, String encoded) {
 

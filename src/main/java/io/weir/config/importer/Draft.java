@@ -77,8 +77,8 @@ final class Draft {
     }
 
     /**
-     * Returns the wildcard addresses (0.0.0.0, :: or both) that are bound on this listener's port. Two ports can share
-     * a proxy only if they have the same wildcard addresses.
+     * Returns which of 0.0.0.0 and :: are bound on this listener's port. The caller uses this to put, for example, an
+     * IPv4-only port and a dual-stack port into separate proxies.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         if (!listener.isWildcard()) {
@@ -191,12 +191,10 @@ final class Draft {
         origin.differs("in Weir a slow start has three steps and applies to all proxies; see :recovery-step-sec");
     }
 
-    /**
-     * Converts an imported idle timeout to Weir's settings. A timeout above Weir's maximum has to be shortened. In that
-     * case, omit {@code :on-idle :reset}, or Weir would reset idle connections sooner than the old load balancer did.
-     */
+    /** Converts an imported idle timeout to Weir's settings, capped at Weir's maximum. */
     static Map<String, String> idleTimeout(long millis) {
         Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));
+        // With a capped timeout, :reset would break idle connections that the old load balancer kept open.
         if (millis <= ProxyOption.MAX_TIMEOUT_SECONDS * 1000L) {
             keys.put("on-idle", ":reset");
         }

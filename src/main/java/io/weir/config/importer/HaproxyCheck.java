@@ -118,8 +118,8 @@ final class HaproxyCheck {
                 .map(rule -> rule.words.contains("send-proxy") || (serverSends && rule.words.contains("default")))
                 .orElse(serverSends);
         boolean mayUseServedPort = !keys.containsKey("port") || server.port == 0;
-        // By default, Weir's health check sends a PROXY header if client traffic to the same port has one. Set
-        // :proxy-protocol only if this default might differ from HAProxy's behavior.
+        // Omit :proxy-protocol where Weir's default is sure to match HAProxy. By default, a health check sends a PROXY
+        // header whenever client connections to the checked port do.
         if (sends ? !hasHeader || keys.containsKey("port") : hasHeader && mayUseServedPort) {
             keys.put("proxy-protocol", String.valueOf(sends));
         }

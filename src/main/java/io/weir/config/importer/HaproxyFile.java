@@ -131,8 +131,7 @@ final class HaproxyFile {
         return switch (line.wordOr(action, "")) {
             case "server", "server-template", "dispatch" -> true;
             case "redirect" -> !statsPaths.contains(line.wordOr(action + 2, ""));
-            // "return status 4xx" does not count as serving clients, because statistics sections use it to reject
-            // unknown paths.
+            // A 4xx response is not real traffic: even a statistics page returns one for unknown paths.
             case "return" ->
                 !line.wordOr(2, "").equals("status") || !line.wordOr(3, "").startsWith("4");
             default -> false;

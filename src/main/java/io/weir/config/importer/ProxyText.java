@@ -170,8 +170,7 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // Weir's wildcard listener accepts both IPv4 and IPv6. The imported listener served only one, so deny the
-        // other.
+        // The original listener served only one IP version, but Weir's wildcard serves both. Deny the extra version.
         List<Cidr> toDeny = (routing.allow().isEmpty() ? List.of(otherFamily) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
@@ -208,16 +207,15 @@ final class ProxyText {
             primary.origin.differs(
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
-        // Use hash-based session persistence if the pool has no persistence table. Also use it with SNI routes, which
-        // do not support such a table.
+        // Weir keeps a client on one server either with a lookup table or by hashing the client's address. SNI routes
+        // support only hashing.
         if (!usesTable(primary) || !routing.byName().isEmpty()) {
             // A proxy's ":session-persistence true" applies only to its default pool, so ignore the other pools.
             boolean usesHash =
                     routing.defaultPool().filter(this::hasPersistence).isPresent();
             options.compute("session-persistence", (_, _) -> usesHash ? "true" : null);
         }
-        // If both options are set, session persistence overrides per-datagram balancing, as in the original load
-        // balancer.
+        // As in the original load balancer, session persistence overrides per-datagram balancing.
         if (options.containsKey("session-persistence")) {
             options.remove("per-datagram");
         }

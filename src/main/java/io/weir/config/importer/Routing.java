@@ -114,8 +114,8 @@ record Routing(
                 }
             }
             Map<String, Optional<Pool>> byName = byName();
-            // Prefer a plain :deny list, because an :allow list blocks all unlisted clients. Add :allow only for
-            // exceptions, as in "deny 10.0.0.0/8, but allow 10.1.0.0/16".
+            // An :allow list is needed only if an allowed subnet lies inside a denied one, such as 10.1.0.0/16 inside
+            // 10.0.0.0/8. Otherwise avoid :allow, because it blocks every client that it does not list.
             boolean hasAllow = !served.stream()
                     .flatMap(prefix -> parent(prefix, clients).stream())
                     .allMatch(served::contains);

@@ -186,8 +186,8 @@ public final class TargetKeys {
     }
 
     /**
-     * Reads a target's :port. If the value is the listener's port range, returns 0, which means "keep the client's
-     * destination port". Any other range is an error.
+     * Reads a target's :port. A range is valid only if it equals the listener's range. Such a target receives each
+     * connection on the port that the client connected to, which is represented as port 0.
      */
     private Optional<Integer> portOrSame(Value value) {
         if (!CommonKinds.isRange(value)) {

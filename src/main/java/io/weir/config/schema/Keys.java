@@ -117,8 +117,8 @@ public final class Keys<R> {
 
     /** Whether the caller can skip reading this key because it is absent. */
     public boolean skipIfMissing(String name) {
-        // A non-null collector means that declaredBy() is recording which keys the parser reads. The parser must then
-        // read absent keys too.
+        // declaredBy() discovers the supported keys by running the parser with a collector, which records each key that
+        // is read. Skip nothing during that run, or the list of keys would be incomplete.
         if (collector != null || has(name)) {
             return false;
         }

@@ -98,8 +98,8 @@ public record BackendDraft(
             commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
-        // Strict rp_filter would drop the tunnel's packets, so use loose mode (2). Even loose mode drops them if the
-        // device has no address, so also add the VIP to the device.
+        // Keep reverse path filtering from dropping the clients' packets, which arrive through the tunnel but are
+        // answered directly. Linux requires both loose mode (rp_filter=2) and an address on the tunnel device.
         if (isV4) {
             commands.addAll(List.of(sysctl(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }

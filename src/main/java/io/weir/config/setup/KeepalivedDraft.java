@@ -43,8 +43,8 @@ record KeepalivedDraft(SetupRequest request, InterfacePlacement layout, Network 
         String command = Stream.concat(vips.stream(), gateways.stream())
                 .map(entry -> entry.address().toString())
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash -c '/usr/libexec/keepalived/weir-vips ", "'\""));
-        // Normally the sync group tracks the weir_ready script. Without gateway addresses, there is only one VRRP
-        // instance and no sync group, so the instance must track the script itself.
+        // keepalived must track weir_ready, to give up the VIPs if Weir fails. A setup with gateway addresses does that
+        // in its vrrp_sync_group. Other setups have no such group, so track the script in the VRRP instance.
         String tracked = (gateways.isEmpty() ? "        weir_ready\n" : "") + (isShared ? "        weir_vips\n" : "");
         String notify = Stream.of("master", "backup", "fault", "stop")
                 .map(state -> "    notify_" + state + " " + command + "\n")

@@ -36,8 +36,9 @@ final class TunnelRules {
         int guePort = draft.directReturn().guePort();
         for (Family outer : draft.tunnels()) {
             for (Family inner : Family.values()) {
-                // Filter only the tunnel types that Weir sets up, because other software may use the rest. An IPv6
-                // tunnel always carries both IP versions. An IPv4 tunnel carries only the IP versions of the VIPs.
+                // Restrict only the tunnel protocols that Weir enables, so that other software's tunnels keep working.
+                // - Over IPv6, one device can accept both inner IP versions, so restrict both.
+                // - Over IPv4, each inner version has its own device, so restrict only the VIPs' versions.
                 if (outer == Family.V6 || draft.vips().stream().anyMatch(vip -> vip.family() == inner)) {
                     int protocol = inner == Family.V4 ? IPV4_IN_IP : IPV6_IN_IP;
                     commands.add(onlyFromSenders(outer, "protocol_" + protocol, "meta l4proto " + protocol));

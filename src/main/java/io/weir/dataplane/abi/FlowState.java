@@ -29,12 +29,10 @@ public enum FlowState {
         return this == ESTABLISHED || this == CLOSING || this == SILENT;
     }
 
-    /**
-     * Whether the flow counts as half-open, and so may be evicted. GUEST flows are a special case: their handshake is
-     * complete, but they stay evictable because the table had no room for more established flows.
-     */
+    /** Whether the flow counts as half-open, and so may be evicted. */
     public boolean isHalfOpen() {
         return switch (this) {
+            // A GUEST flow has completed its handshake, but the table had no room for another established flow.
             case SYN_SENT, SYN_RECEIVED, PICKED_UP, PICKED_UP_FIN, GUEST, GUEST_CLOSING -> true;
             case UDP_NEW, UDP_ANSWERED, PER_DATAGRAM -> true;
             case NONE, ESTABLISHED, CLOSING, REPLACED, SHADOWED, SILENT -> false;

@@ -52,10 +52,7 @@ public record Sizes(int maxConnections, boolean totals, int maxReplicas) {
         return Math.toIntExact(Math.max(MIN_BUCKETS, groups * BUCKETS_TRIED));
     }
 
-    /**
-     * The bucket count of the NAT port map. It has a lower limit, so that even a small map has room for ports in
-     * TIME-WAIT.
-     */
+    /** The bucket count of the NAT port map. The minimum leaves room for ports that are still in TIME-WAIT. */
     public int portBuckets() {
         return Math.max(MIN_PORT_BUCKETS, buckets() / 2 * 7);
     }

@@ -117,12 +117,13 @@ public final class Attachments {
     }
 
     /**
-     * Replaces the attached BPF programs one by one. Target-facing interfaces go first, because an old program there
-     * might not recognize replies for the new programs' flows.
+     * Replaces the attached BPF programs one by one.
      *
      * @param onReplaced called after each replacement
      */
     public void replacePrograms(Set<String> listenInterfaces, Runnable onReplaced) {
+        // Upgrade the interfaces that receive replies before those that accept new connections. Otherwise a new program
+        // could create a flow whose replies reach an old program, which might not know that flow.
         Comparator<String> listeningLast = Comparator.comparing(listenInterfaces::contains);
         Map<String, Image.Hook> hooks = new TreeMap<>(listeningLast.thenComparing(Comparator.naturalOrder()));
         hooks.putAll(read());

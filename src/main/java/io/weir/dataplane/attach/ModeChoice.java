@@ -27,9 +27,7 @@ public final class ModeChoice {
 
     private static final Logger LOG = LoggerFactory.getLogger(ModeChoice.class);
 
-    /**
-     * The buses of Xen and Hyper-V virtual NICs. These NICs can deliver packets from other VMs with partial checksums.
-     */
+    /** The buses of Xen and Hyper-V NICs, which can deliver packets from other VMs with partial checksums. */
     private static final Set<String> PARAVIRTUAL_BUSES = Set.of("xen", "vmbus");
 
     private ModeChoice() {}

@@ -57,8 +57,8 @@ public final class TcHook {
 
     /** Returns the interfaces to search for Weir's TC filters. */
     Set<String> filterInterfaces() {
-        // Unlike TCX links, TC filters have no pins in bpffs that show where they are attached. So return all of Weir's
-        // interfaces.
+        // A TC filter cannot be pinned, so bpffs does not show where filters are attached. Any of the interfaces that
+        // Weir uses may have one.
         return kind == Kind.FILTER ? owned.existing().keySet() : Set.of();
     }
 

@@ -95,13 +95,15 @@ public final class HalfOpenTargets {
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);
         boolean hasHeader = stored.hasMode(FlowAbi.MODE_PROXY_V1 | FlowAbi.MODE_PROXY_V2);
-        // A failover during a PROXY protocol handshake can leave the flow half open for hours. So a drain stops waiting
-        // for such a flow once it has been idle for HEADER_TIMEOUT.
         return (stored.state() == FlowState.PER_DATAGRAM && idle > jiffies.of(REPLY_TIMEOUT))
+                // A failover while Weir is sending the PROXY header can leave a flow stuck for hours.
                 || (stored.state() == FlowState.SYN_RECEIVED && hasHeader && idle > jiffies.of(HEADER_TIMEOUT));
     }
 
-    /** Whether this half-open DSR flow began without a SYN. Such flows can linger for hours, so drains ignore them. */
+    /**
+     * Whether Weir first saw this DSR connection in midstream, without a SYN. Such a flow can stay half-open for hours,
+     * which is too long for a target's drain to wait.
+     */
     private static boolean isUnconfirmedDsrAdoption(StoredFlow stored) {
         return (stored.state() == FlowState.PICKED_UP || stored.state() == FlowState.PICKED_UP_FIN)
                 && stored.hasMode(FlowAbi.MODE_DSR);

@@ -32,8 +32,8 @@ import java.util.function.LongSupplier;
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
     /**
-     * Entries received from a peer must not be sent back. Only recently changed entries are sent, so a new entry from a
-     * peer is backdated by this much.
+     * Keeps a peer's entry from being echoed back to the peer. Nodes send only recently changed entries, so a newly
+     * received entry is stored as if it had last changed this long ago.
      */
     private static final int BACKDATE_JIFFIES = 1 << 24;
 

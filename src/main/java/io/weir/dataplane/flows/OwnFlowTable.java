@@ -38,8 +38,8 @@ public final class OwnFlowTable implements OwnFlows {
         this.maps = maps;
         this.codec = codec;
         this.counters = new Counters(maps);
-        // If the table id changes, peers assume that this node has lost all its flows. A resize replaces the flow map
-        // but keeps the target map, so derive the id from the target map.
+        // The id must survive a resize of the flow table, or peers would conclude that this node lost all its flows.
+        // The target map survives a resize, so borrow that map's id.
         this.tableId = bootId() ^ maps.map(MapShape.TARGETS).info().id();
     }
 

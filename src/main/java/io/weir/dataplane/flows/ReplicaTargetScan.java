@@ -31,8 +31,8 @@ public final class ReplicaTargetScan implements AutoCloseable {
     private final TargetTable targets;
 
     /**
-     * The result of the last scan: this node's targets that no peer uses. Storing the peers' targets instead could take
-     * unbounded memory.
+     * The targets for which the last scan found no replicated flow. This set is limited to this node's own targets,
+     * whereas a set of all targets that the peers use could grow without limit.
      */
     private Optional<Set<Endpoint>> unusedTargets = Optional.empty();
 

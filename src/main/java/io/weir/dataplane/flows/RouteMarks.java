@@ -58,8 +58,8 @@ public final class RouteMarks {
             FlowTable.walkRecords(Objects.requireNonNull(oldMaps.get(MapShape.FLOWS)), flow -> {
                 flowIndex.set(JAVA_INT, 0, flow.index());
                 if (flow.splice().isPresent() && from.lookup(flowIndex, mark) && mark.get(JAVA_LONG, 0) != 0) {
-                    // Find this flow in the new table. A newer connection may have reused the ports, so compare the TCP
-                    // sequence offset (in splice()) too.
+                    // Find this flow's copy in the new table. A newer connection may have the same addresses and ports,
+                    // but its TCP sequence offset, which splice() returns, tells the two apart.
                     Predicate<StoredFlow> isCopy = other -> other.splice().equals(flow.splice());
                     table.find(flow.client(), flow.vip(), Protocol.TCP, isCopy).ifPresent(copy -> {
                         flowIndex.set(JAVA_INT, 0, copy.index());

@@ -74,12 +74,13 @@ public final class StackedDevices {
     }
 
     /**
-     * Whether this is one of keepalived's macvlans, the only stacked devices where {@code route_localnet} is safe. On
-     * other stacked devices, forged packets for 127.0.0.0/8 could bypass Weir's BPF filter.
+     * Whether this device is one of keepalived's macvlans.
+     *
+     * <p>{@code route_localnet} is safe only where Weir sees every packet, and can drop forged ones for 127.0.0.0/8.
+     * Other stacked devices can receive packets that bypass Weir, for example from a sibling macvlan. keepalived's
+     * macvlans use private mode, which blocks such packets.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
-        // keepalived's macvlans use private mode, which blocks direct traffic from sibling macvlans. Such traffic would
-        // bypass Weir's BPF filter.
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);
     }
 

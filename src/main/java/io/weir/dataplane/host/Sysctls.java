@@ -101,10 +101,7 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
                 .toList();
     }
 
-    /**
-     * Enables {@code route_localnet}. The kernel could then use 127.0.0.1 as an ARP source address, so {@code
-     * arp_announce} is set to prevent that.
-     */
+    /** Enables {@code route_localnet}. Also sets {@code arp_announce}, to prevent ARP requests from 127.0.0.1. */
     public void routeLocalnet(String interfaceName) {
         String localnet = "ipv4/conf/" + interfaceName + LOCALNET;
         String announce = "ipv4/conf/" + interfaceName + "/arp_announce";

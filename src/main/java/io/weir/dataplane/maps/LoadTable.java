@@ -24,9 +24,9 @@ public final class LoadTable implements TargetLoads, AutoCloseable {
     }
 
     /**
-     * Prevents the old and new BPF programs from allocating the same NAT source ports during an upgrade. Call this
-     * after copying the map. The old programs are still allocating ports, so each copied port counter skips an eighth
-     * of the port range. See {@code bpf/mode/port_rotation.h}.
+     * Keeps the old and new BPF programs from choosing the same NAT source ports during an upgrade. Both allocate ports
+     * in the same sequence (see {@code bpf/mode/port_rotation.h}), so give the new programs a head start of an eighth
+     * of the port range. Call this after copying the map.
      */
     public static void skipSourcePorts(BpfMaps maps) {
         int cycle = new Counters(maps).sourcePortsPerAddress();

@@ -145,9 +145,9 @@ final class Migration {
 
     /** Copies the flows from the old table to the new one. Skips flows that already have an up-to-date copy. */
     void copyFlows() {
-        // Skip flows that have ended (state REPLACED). But do copy flows that an operator deleted, so that Weir keeps
-        // rejecting their packets.
         adopt(flow -> !isInHandshake(flow)
+                // REPLACED means that the flow has ended. If an operator ended it, the new table still needs the flow
+                // in order to reject the connection's remaining packets.
                 && (flow.state() != FlowState.REPLACED || (flow.flags() & FlowAbi.FLOW_DELETED) != 0));
     }
 
@@ -175,8 +175,7 @@ final class Migration {
                         replicas++;
                     }
                 });
-        // Copy the replicas of peers' flows to the new table. We cannot rely on the peers to resend them, because a
-        // peer may die during the upgrade.
+        // Do not rely on the peers to resend their flows, because a peer may die during the upgrade.
         flows.forEachReplica((flow, owner) -> batch.add(Map.entry(flow, owner)));
         batch.run();
         // Pick up any flows that this node took over from a peer during the copy.
@@ -184,8 +183,8 @@ final class Migration {
     }
 
     /**
-     * Handles a failover that happens during the upgrade. The old BPF programs may have taken over a peer's flows after
-     * those flows were copied. This method takes them over in the new table too.
+     * Repeats in the new flow table any failover that happened during the upgrade. Otherwise a flow that was copied
+     * before the failover would still be listed as the peer's, although this node now owns it.
      *
      * @param since the start of the upgrade, in jiffies
      */
@@ -260,8 +259,8 @@ final class Migration {
      * @param switchTime when the switch to the new programs began, in jiffies
      */
     void closeEnded(List<Migration> migrations, long switchTime) {
-        // A flow counts as ended if it is in the new table but not in the old one. That is wrong if the new table was
-        // already in use (hasCopiedMaps is false), because the flow may have started there.
+        // Do not close live connections by mistake. If the new maps were in use before this migration (!hasCopiedMaps),
+        // they can hold live flows that the old table never had.
         if (!hasCopiedMaps || isExpiryPaused) {
             return;
         }

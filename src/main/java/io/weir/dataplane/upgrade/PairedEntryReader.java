@@ -27,8 +27,8 @@ import java.util.function.ObjIntConsumer;
 final class PairedEntryReader implements OldFlowReader {
 
     /**
-     * A flow counts as busy if its client sent a packet within this time. A busy flow is not about to time out, so the
-     * reader skips the map lookup for the time of the last reply.
+     * Saves a map lookup per busy flow. The time of a flow's last reply matters only if the flow is close to timing
+     * out. So that time is not read if the client has sent a packet within this many seconds.
      */
     private static final long BUSY_SECONDS = 10;
 
@@ -180,7 +180,8 @@ final class PairedEntryReader implements OldFlowReader {
                     0,
                     (int) number(values.field("proxy"), entry),
                     values.field("target").getInt(entry),
-                    // The ACK number's low bytes. The old flow table stores them in the reply entry's "proxy" field.
+                    // The ACK number's low bytes. The first release kept two map entries per flow, one per direction.
+                    // In the target-to-client entry, the field named "proxy" holds these bytes instead of a proxy id.
                     hasReply ? number(values.field("proxy"), value) : 0,
                     0,
                     (int) (replySeen - seen) > 0 ? replySeen : seen,

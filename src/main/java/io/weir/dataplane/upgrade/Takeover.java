@@ -130,8 +130,7 @@ public final class Takeover implements AutoCloseable {
         boolean hasSniMaps = Stream.concat(Stream.of(current), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (hasSniMaps) {
-            // Load the SNI program in order to create its maps. Ignore the returned error, because it affects only SNI
-            // routing.
+            // Loading the SNI program creates its maps. A rejected program affects only SNI routing, so continue.
             objects.loadError(BpfObjects.HELLO);
         }
         if (isNew) {
@@ -264,9 +263,9 @@ public final class Takeover implements AutoCloseable {
                 return table.jiffies();
             }
         }
-        // Measuring HZ requires a running expiry timer, because the timer records the current jiffies. Until HZ is
-        // known, compute the timeouts with the highest possible HZ, so that no flow expires early.
+        // The kernel's tick rate (HZ) is not known yet. Assume the highest rate, so that no flow expires early.
         settings.writeTimeouts(Settings.Timeouts.DEFAULT, Jiffies.FASTEST);
+        // The expiry timer records the current jiffies, from which the real rate is measured.
         objects.startExpiry();
         Jiffies measured = Jiffies.calibrate(now(), System.nanoTime());
         settings.writeTimeouts(Settings.Timeouts.DEFAULT, measured);
@@ -300,14 +299,12 @@ public final class Takeover implements AutoCloseable {
         commands.close();
     }
 
-    /**
-     * Frees the records of terminated and timed-out connections, so that the rest may fit into a smaller table. Setting
-     * the high watermark to 0 makes the expiry timer free these records early.
-     */
+    /** Frees the records of terminated and timed-out connections, so that the rest may fit into a smaller table. */
     private static void evictSilentFlows(MapSets.Opened source, int limit) {
         Counters counters = new Counters(source::map);
         try (SettingsTable settings = new SettingsTable(source.map(MapShape.SETTINGS))) {
             int highWatermark = settings.highWatermark();
+            // Pretend that the table is nearly full, which makes the expiry timer free ended flows early.
             settings.writeHighWatermark(0);
             try {
                 Counters.Expiry before = counters.expiry();

@@ -47,8 +47,11 @@ public record CheckResults(
     HealthStatus health(ProxyTarget target, long now) {
         Report report = reports.get(target);
         HealthStatus localResult = local.get(target);
-        // The order of precedence is: (1) a status broadcast by an operator, (2) a peer's failure report that this node
-        // has not verified yet, (3) this node's own check, (4) any other report from a peer.
+        // Use the first of these that exists:
+        // 1. a status that an operator has broadcast
+        // 2. a peer's failure report, until this node has rechecked the target
+        // 3. this node's own check result
+        // 4. any other report from a peer
         if (report != null
                 && (report.fact.manual() || report.awaitsCheck || localResult == null && report.peer.isPresent())) {
             Status status = report.fact.healthy() ? Status.HEALTHY : Status.UNHEALTHY;

@@ -65,8 +65,8 @@ public final class Failovers {
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
         status.groups().forEach(targets -> classify(proxy.name(), groups.next(), targets, needed, replaced));
-        // A target can be in two groups: one has replaced it with a backup, and the other still needs it. Such a target
-        // stays drained, because a drain applies to the whole proxy.
+        // A drain affects all target groups of a proxy. So keep a target drained as long as any group has failed over
+        // from that target to a backup, even if another group needs the target.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::endDrain);
         replaced.stream().filter(this::isConfirmedDown).forEach(this::startDrain);
     }

@@ -33,8 +33,8 @@ final class HealthFold {
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.hasStatus(target, Status.UNKNOWN);
             Event.HealthChanged.Result result = change.orElse(null);
-            // A null result means that checks have stopped, so forget the target's status. But keep an UNKNOWN status.
-            // Otherwise, removing and re-adding a new target would let it skip its first health check.
+            // Forget a target's health when its checks stop (result is null). A target that still awaits its first
+            // check stays marked as waiting, so that removing and re-adding the target cannot bypass that check.
             if (result == null && !isUnchecked) {
                 local.remove(target);
                 localFaults.remove(target);

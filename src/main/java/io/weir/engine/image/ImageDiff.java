@@ -73,11 +73,11 @@ public final class ImageDiff {
         if (!installed.parameters().equals(image.parameters())) {
             writes.add(new Write.PutParameters(image.parameters()));
         }
-        // Write the port flags before the targets. Once a target exists, replicated flows can send packets to it, and
-        // the data path needs the port flag to recognize the replies. This step only sets flags (see PortBits);
-        // removals() clears the obsolete ones.
+        // The data path recognizes a target's replies by a flag on the target's port (see PortBits). Set the flags
+        // before adding targets, because connections taken over from a peer can use a new target immediately.
         new TreeMap<>(SharedMap.mayDiffer(image.ports(), installed.ports())).forEach((port, bits) -> {
             int before = installed.ports().getOrDefault(port, 0);
+            // Only add flags here. Obsolete flags are cleared later, in removals().
             if ((before | bits) != before) {
                 writes.add(new Write.PutPort(port, before | bits));
             }

@@ -53,8 +53,7 @@ final class Downtimes {
         }
         boolean mayHaveRemovals =
                 before.desired().orElse(null) != after.desired().orElse(null) || before.observed() != after.observed();
-        // Drop the downtimes of removed targets. unconfigured() is slow, so call it only if a target may have been
-        // removed.
+        // Forget the downtimes of removed targets. Finding those targets is slow, so do the cheap tests first.
         if (mayHaveRemovals && !conditions.health().keySet().containsAll(periods.keySet())) {
             after.unconfigured(periods.keySet()).forEach(periods::remove);
         }

@@ -55,13 +55,11 @@ final class Mailbox {
         return result;
     }
 
-    /**
-     * Queues an event. Events of the same type are merged into batches. To avoid quadratic copying, two batches are
-     * merged only if they are equal in size.
-     */
+    /** Queues an event, and merges it with waiting events of the same type. */
     synchronized void put(Fact fact) {
         Deque<Merged> queued = facts.computeIfAbsent(fact.getClass(), _ -> new ArrayDeque<>());
         Merged latest = new Merged(fact, 1);
+        // Merging copies both batches. As in merge sort, merge only batches of equal size, to avoid quadratic time.
         while (!queued.isEmpty() && queued.getLast().count() == latest.count()) {
             latest = latest.mergeWith(queued.removeLast());
         }

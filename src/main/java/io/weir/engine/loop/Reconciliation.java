@@ -122,8 +122,8 @@ final class Reconciliation {
                 state = apply(state, fact, now);
             }
         }
-        // The changes above came from peers or from disk, and must not be sent to peers. So track changes only from
-        // here on.
+        // Peers are sent only the changes made after reset(). That excludes the changes above, which came from peers or
+        // from disk.
         peerUpdates.reset(state.conditions());
         for (Fact fact : facts) {
             if (!(fact instanceof Event.ExternalFact)) {
@@ -306,14 +306,11 @@ final class Reconciliation {
         state = next;
     }
 
-    /**
-     * Combines the errors from attaching to interfaces into one exception. Skips interfaces that only receive the
-     * targets' replies, because attaching to those is optional.
-     */
+    /** Combines the errors from attaching to interfaces into one exception. */
     private Optional<DataplaneException> commandFailure(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()
-                // Ignore a failure to attach to an interface that only receives the targets' replies. The egress hook
-                // can still translate those replies when they leave this host.
+                // Attaching is optional on an interface that only receives the targets' replies, because Weir can also
+                // translate a reply as it leaves this host.
                 .filter(error -> !plan.orElseThrow().hooks().isOnlyForReplies(state, error.getKey()))
                 .map(Map.Entry::getValue)
                 .reduce((first, second) -> first + "; " + second)

@@ -101,10 +101,7 @@ final class SnapshotPublisher {
         publishNotices(before, latest, state);
     }
 
-    /**
-     * Whether service discovery has removed the target. Peers stop reporting failures for a removed target, so it could
-     * wrongly appear to have recovered.
-     */
+    /** Whether service discovery has removed the target. */
     private static boolean isRemoved(ProxyTarget target, Snapshot snapshot, State state) {
         return state.observed().sources().values().stream()
                         .anyMatch(listing -> listing.former().contains(target.endpoint()))
@@ -121,8 +118,8 @@ final class SnapshotPublisher {
             if (notice instanceof HealthNotice(var target, var status, String _)) {
                 HealthStatus health =
                         Objects.requireNonNull(after.conditions().health().get(target));
-                // Skip removed targets. Peers stop reporting a removed target as failed, so it would wrongly appear to
-                // have recovered.
+                // Avoid a false "target recovered" notice. When a failed target is removed, the peers withdraw their
+                // failure reports, which looks like a recovery.
                 if (!isRemoved(target, after, state)) {
                     notices.tell(new HealthNotice(target, status, state.checks().errorText(target, health)));
                 }

@@ -46,8 +46,7 @@ public record Hooks(Set<String> replies) {
         Settings.XdpMode mode = state.settings().xdpMode();
         Map<String, Hook> hooks = new HashMap<>();
         for (String name : purposes(state).keySet()) {
-            // If loopback is needed for replies or local clients, attach to it in TC mode. It has no native XDP, and
-            // its packets have partial checksums.
+            // TC suits lo better than XDP: lo has no native XDP, and its packets have partial checksums.
             boolean needsTc = name.equals(LOOPBACK)
                     && (isOnlyForReplies(state, name)
                             || state.proxies().stream().anyMatch(proxy -> proxy.option(ProxyOption.LOCAL_CLIENTS)));
@@ -86,13 +85,15 @@ public record Hooks(Set<String> replies) {
     private List<String> replyInterfaces(State state) {
         Set<String> names = new HashSet<>(replies);
         boolean sharesFlows = state.settings().control().cluster().sharesFlows();
-        // Targets on this host reply through lo. These replies need translating only if the flow uses source NAT. For a
-        // local target, that happens in two cases: IPv4/IPv6 translation, and flows taken over from a peer.
+        // Targets on this host reply through lo. Weir must see those replies only if it has to undo source NAT. A flow
+        // to a local target uses source NAT in two cases:
+        // - the flow is translated between IPv4 and IPv6
+        // - the flow was taken over from a peer
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // For a target such as 127.0.0.1, attach to lo only if a proxy translates between IPv4 and IPv6. This node
-        // never takes over a peer's flow to such a target.
+        // A target such as 127.0.0.1 needs Weir on lo only for IPv4/IPv6 translation. Failover is no reason to attach,
+        // because flows to loopback addresses never move between nodes.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }

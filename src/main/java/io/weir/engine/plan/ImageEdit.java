@@ -76,7 +76,8 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
     Map<ServiceKey, Service> services(Settings settings) {
         var edit = SharedMap.copyOf(base.services()).edit();
-        // Avoid removing a key and then adding it again. The map is copy-on-write, so each change copies a part of it.
+        // Remove listeners last, so that a listener that stays is not removed and added again. Each needless change
+        // would copy part of this copy-on-write map.
         Set<ServiceKey> removed = new HashSet<>();
         parts.removed.proxies().forEach(part -> removed.addAll(part.listeners()));
         for (ProxyPart part : parts.added.proxies()) {

@@ -69,8 +69,8 @@ final class ListenerPorts {
     }
 
     /**
-     * Returns the given targets, plus all targets that are in the BPF map but not in the configuration. Those targets
-     * still matter, because this node may take over a peer's connections to them.
+     * Adds the targets that are missing from this node's configuration but still in the BPF map. A peer may have
+     * connections to these targets, and this node may have to take those connections over.
      */
     private Set<Integer> withUnconfigured(Set<Integer> targets) {
         Set<Integer> all = new HashSet<>(targets);
@@ -115,9 +115,7 @@ final class ListenerPorts {
         return PortBits.listener(protocols) | (proxy.hasTargetsWithoutPort() ? PortBits.target(protocols) : 0);
     }
 
-    /**
-     * Rebuilds the port ranges from the BPF map after a restart, by merging adjacent ports that have the same flags.
-     */
+    /** Reconstructs the listeners' port ranges after a restart, from the per-port flags in the BPF map. */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();
         Set<Integer> targets = image.targets().keySet();
@@ -125,8 +123,9 @@ final class ListenerPorts {
         image.ports().forEach((port, flags) -> bits[port] = (flags & PortBits.LISTENER) == 0 ? 0 : flags);
         int highest = image.ports().keySet().stream().max(Integer::compare).orElse(0);
         for (int first = 1; first <= highest; first++) {
-            // Ports such as 80 and 81 may be one range or two separate listeners. The ranges() bitmap shows which
-            // blocks of 1,024 ports contain a range. Merge ports only in those blocks.
+            // The flags do not show whether ports 80 and 81 were one range or two listeners, so guess. As a hint,
+            // ranges() tells whether each block of 1,024 ports had any range. If this block had none, the ports were
+            // separate. Otherwise, assume that adjacent ports with equal flags were one range.
             boolean inRange = (image.parameters().ranges() >>> first / PORTS_PER_BLOCK & 1) != 0;
             int last = first;
             while (inRange && bits[first] != 0 && bits[last + 1] == bits[first]) {

@@ -31,11 +31,10 @@ record WeightInputs(
                 proxy.option(ProxyOption.STORED_PERSISTENCE).isPresent());
     }
 
-    /**
-     * Whether to select targets by hashing only the client's address. A sticky table needs this too: a new client
-     * has no table entry yet, but its parallel connections must all reach the same target.
-     */
+    /** Whether to select targets by hashing only the client's address. */
     boolean isByClient(boolean isPersistent) {
+        // A sticky table remembers each client's target. But a new client may open several connections before its entry
+        // exists. Hashing the client's address sends them all to the same target.
         return isPersistent || hasStickyTable && algorithm.hashes();
     }
 
