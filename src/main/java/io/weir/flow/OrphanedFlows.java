@@ -51,7 +51,7 @@ final class OrphanedFlows {
         divide(owner, survivors, now);
         absentPeers.forEach((other, absent) -> {
             if (absent.isDivided() && !other.equals(owner)) {
-                // Divide an earlier peer's flows again, or some could be left without an owner:
+                // Also reassign the flows of peers that left earlier. Otherwise flows could lose their owner like this:
                 // 1. Node A leaves, and the other nodes divide A's flows among themselves.
                 // 2. Node B dies before it has taken over its share.
                 claim(other, survivors);

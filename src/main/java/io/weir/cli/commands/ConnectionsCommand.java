@@ -175,8 +175,8 @@ final class ConnectionsCommand extends PrintingCommand {
             if (printer.rowCount() == 0) {
                 throw e;
             }
-            // Make the failure final. After an "API unreachable" error, the caller would list the connections again
-            // from the BPF maps, and so repeat the rows that are already printed.
+            // Throw a generic failure. An "API unreachable" error would make the caller list the connections again from
+            // the BPF maps, which would print some rows twice.
             String printed = Plural.of(printer.rowCount(), "connection");
             throw CommandFailure.failed("the list was interrupted after " + printed + ": " + e.getMessage(), e);
         }

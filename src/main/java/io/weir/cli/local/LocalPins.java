@@ -69,8 +69,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.of(() -> {
-            // Give advice in a safe order: first "move the VIPs away", then "stop the node". The second message comes
-            // from PinLock.acquire() below, so check a running node's VIPs before that call.
+            // The operator should move the VIPs away before stopping a running node. So check for VIPs before calling
+            // PinLock.acquire(), whose error tells the operator to stop the node.
             if (!force && PinLock.holderPid(pinPath).isPresent()) {
                 requireNoVips();
             }

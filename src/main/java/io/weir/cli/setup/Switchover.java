@@ -65,8 +65,8 @@ public final class Switchover {
                 .filter(network::isUsedElsewhere)
                 .toList();
         int port = Cluster.DEFAULT.bindPort();
-        // A NAT source address that another host uses is an address conflict. But a peer that already runs Weir may
-        // rightly hold the address as VRRP master. So if the peer's cluster port answers, only warn.
+        // Reject a NAT source address that another host uses. Only warn if the peer already runs Weir: the peer may be
+        // the VRRP master, which is supposed to have the address.
         if (!inUse.isEmpty()
                 && !(peer.isPresent() && network.canConnect(new Endpoint(peer.get(), Optional.empty(), port)))) {
             throw CommandFailure.usage("--source-address: another host already has " + inUse.getFirst()

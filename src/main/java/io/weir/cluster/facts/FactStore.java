@@ -137,8 +137,8 @@ final class FactStore {
     }
 
     /**
-     * Lists the entries to ask a peer about before they expire. This node also stores state for targets that only other
-     * nodes have configured, but needs regular confirmation that those targets still exist.
+     * Returns the keys of entries that will soon expire, because this node has not configured their targets. To keep
+     * such an entry, a peer must confirm that the target is still configured elsewhere.
      */
     List<FactKey> unconfirmed(long now) {
         return entries.values().stream()

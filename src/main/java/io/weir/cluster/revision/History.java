@@ -131,8 +131,8 @@ public record History(Map<String, Header> byId) {
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // A revision that was created after "oldest" cannot be its ancestor, even if it has a lower number. This test
-        // is needed once the history has been pruned, because the parent links that would tell are then gone.
+        // In a pruned history, a conflicting revision can have a lower number too. So also compare the creation times:
+        // a revision that was created after "oldest" cannot be its ancestor.
         boolean isNewerChange = chain.size() >= retention(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().timeMs() > oldest.origin().timeMs();

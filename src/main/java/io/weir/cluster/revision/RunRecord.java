@@ -42,7 +42,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
      * Identifies the configuration revision that a node was running.
      *
      * @param unresolved the host names that failed to resolve
-     * @param encoded the serialized revision. Only its header survives a reboot
+     * @param encoded the serialized revision. It may be only the revision's header, for example after a reboot
      */
     public record Entry(String id, String textHash, Set<String> unresolved, String encoded) {
 

@@ -170,7 +170,7 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // The original listener served only one IP version, but Weir's wildcard serves both. Deny the extra version.
+        // Weir's wildcard serves both IPv4 and IPv6. The original listener served only one, so deny the other.
         List<Cidr> toDeny = (routing.allow().isEmpty() ? List.of(otherFamily) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))

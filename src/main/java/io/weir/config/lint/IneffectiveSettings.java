@@ -98,8 +98,8 @@ public final class IneffectiveSettings {
 
     private static Stream<String> weightNote(Proxy proxy, Group group) {
         List<Target> targets = group.targets();
-        // Weights need not add up to 100 in a group with :srv or :file entries. The weight of such an entry only scales
-        // the weights of the servers that it lists.
+        // This check looks for percentages that do not add up to 100. Skip groups with :srv or :file entries. The
+        // weight of such an entry is not a percentage: it scales the weights of the servers that the entry lists.
         if (targets.size() < 2
                 || targets.stream()
                         .anyMatch(

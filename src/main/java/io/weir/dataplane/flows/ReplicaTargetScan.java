@@ -31,8 +31,8 @@ public final class ReplicaTargetScan implements AutoCloseable {
     private final TargetTable targets;
 
     /**
-     * The targets for which the last scan found no replicated flow. This set is limited to this node's own targets,
-     * whereas a set of all targets that the peers use could grow without limit.
+     * This node's targets that no peer was using at the last scan. We store the unused targets because their number is
+     * bounded. The peers may use any number of targets.
      */
     private Optional<Set<Endpoint>> unusedTargets = Optional.empty();
 

@@ -59,7 +59,7 @@ public final class RouteMarks {
                 flowIndex.set(JAVA_INT, 0, flow.index());
                 if (flow.splice().isPresent() && from.lookup(flowIndex, mark) && mark.get(JAVA_LONG, 0) != 0) {
                     // Find this flow's copy in the new table. A newer connection may have the same addresses and ports,
-                    // but its TCP sequence offset, which splice() returns, tells the two apart.
+                    // so also compare the TCP sequence offsets, which splice() returns.
                     Predicate<StoredFlow> isCopy = other -> other.splice().equals(flow.splice());
                     table.find(flow.client(), flow.vip(), Protocol.TCP, isCopy).ifPresent(copy -> {
                         flowIndex.set(JAVA_INT, 0, copy.index());

@@ -146,8 +146,8 @@ final class Migration {
     /** Copies the flows from the old table to the new one. Skips flows that already have an up-to-date copy. */
     void copyFlows() {
         adopt(flow -> !isInHandshake(flow)
-                // REPLACED means that the flow has ended. If an operator ended it, the new table still needs the flow
-                // in order to reject the connection's remaining packets.
+                // Skip flows that have ended (REPLACED). But do copy flows that Weir itself aborted, for example at an
+                // operator's request. Weir must keep rejecting their packets.
                 && (flow.state() != FlowState.REPLACED || (flow.flags() & FlowAbi.FLOW_DELETED) != 0));
     }
 
@@ -183,8 +183,8 @@ final class Migration {
     }
 
     /**
-     * Repeats in the new flow table any failover that happened during the upgrade. Otherwise a flow that was copied
-     * before the failover would still be listed as the peer's, although this node now owns it.
+     * Handles a failover that happens during the upgrade. The old BPF programs may have taken over a peer's flows after
+     * those flows were copied. This method takes them over in the new table too.
      *
      * @param since the start of the upgrade, in jiffies
      */
@@ -259,8 +259,8 @@ final class Migration {
      * @param switchTime when the switch to the new programs began, in jiffies
      */
     void closeEnded(List<Migration> migrations, long switchTime) {
-        // Do not close live connections by mistake. If the new maps were in use before this migration (!hasCopiedMaps),
-        // they can hold live flows that the old table never had.
+        // The code below closes flows that are missing from the old table. That is unsafe if the new table was already
+        // in use (hasCopiedMaps is false), because live flows may have started there.
         if (!hasCopiedMaps || isExpiryPaused) {
             return;
         }

@@ -27,8 +27,8 @@ import java.util.function.ObjIntConsumer;
 final class PairedEntryReader implements OldFlowReader {
 
     /**
-     * Saves a map lookup per busy flow. The time of a flow's last reply matters only if the flow is close to timing
-     * out. So that time is not read if the client has sent a packet within this many seconds.
+     * A flow is busy if its client has sent a packet within this time. A busy flow is not about to time out, so there
+     * is no need to look up the time of its last reply.
      */
     private static final long BUSY_SECONDS = 10;
 

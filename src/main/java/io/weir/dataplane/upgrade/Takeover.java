@@ -130,7 +130,7 @@ public final class Takeover implements AutoCloseable {
         boolean hasSniMaps = Stream.concat(Stream.of(current), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (hasSniMaps) {
-            // Loading the SNI program creates its maps. A rejected program affects only SNI routing, so continue.
+            // Load the SNI program to create its maps. Ignore a load error, which affects only SNI routing.
             objects.loadError(BpfObjects.HELLO);
         }
         if (isNew) {

@@ -95,8 +95,8 @@ final class PeerUpdates {
                 decisions.add(new Decision.Opened(target, open.held(), open.why()));
             }
         } else if (after.circuit(target) instanceof Circuit.Closed && !(old instanceof Circuit.Closed)) {
-            // Removing a target or disabling its breaker also closes the circuit. Neither means that the target has
-            // recovered, so neither is a reason for the peers to close their circuits.
+            // Tell the peers that the circuit has closed. Skip this if the target was removed or its breaker was
+            // disabled: both close the circuit without a real recovery.
             if (isConfigured(target, after) && (wasHeld || after.breaker(target).enabled())) {
                 decisions.add(new Decision.Closed(target));
             }

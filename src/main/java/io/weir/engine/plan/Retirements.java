@@ -32,11 +32,11 @@ public record Retirements(
      */
     private static final long MARGIN_MS = 2_000;
 
-    /** Restores, after a restart, the interfaces that stay attached only to let their connections finish. */
+    /** After a restart, restores the list of interfaces that have lost their listeners and are draining. */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
         Map<Integer, Long> since = new HashMap<>();
-        // The time at which each interface lost its listeners was not saved. Using "now" can only delay the detach.
+        // The BPF maps do not store when each drain began, so use the current time. At worst, Weir detaches late.
         retiring.keySet().forEach(index -> since.put(index, now));
         Set<Integer> inherited = new HashSet<>();
         image.hooks().values().forEach(hook -> inherited.add(hook.interfaceIndex()));
@@ -110,14 +110,14 @@ public record Retirements(
                 .map(Map.Entry::getKey);
     }
 
-    /** Returns how to stay attached to the interfaces that have lost their listeners but still have connections. */
+    /** Returns the hooks for interfaces that have lost their listeners but still have connections. */
     Map<String, Hook> hooks(State state, Image installed) {
         XdpMode configured = state.settings().xdpMode();
         boolean canBeRefused = configured != XdpMode.AUTO && configured != XdpMode.TC;
         Map<String, Hook> hooks = new HashMap<>();
         installed.hooks().forEach((name, hook) -> {
             if (since.containsKey(hook.interfaceIndex())) {
-                // Do not risk the remaining connections on a switch to an XDP mode that could be refused.
+                // Keep the current XDP mode if switching to the configured mode could fail.
                 XdpMode mode = canBeRefused ? hook.mode() : configured;
                 // The loopback interface does not support native XDP, so it uses TC mode.
                 hooks.put(name, new Hook(hook.interfaceIndex(), name.equals(Hooks.LOOPBACK) ? XdpMode.TC : mode));
