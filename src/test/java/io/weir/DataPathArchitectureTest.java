@@ -142,7 +142,8 @@ final class DataPathArchitectureTest {
         command.addAll(List.of("-Wall", "-Wextra", "-Werror", "-Wno-unused-function", "-Wno-undefined-internal"));
         command.addAll(
                 List.of("-Ibpf", "-I/usr/include/" + Run.command("uname", "-m").strip() + "-linux-gnu", "-xc"));
-        // Pass every header after the first with -Xclang, so that one clang process compiles them all. This is faster.
+        // clang normally starts one compiler process per file, which is slow. -Xclang hands the remaining headers to
+        // the process that compiles the first one.
         command.add("bpf/" + headers.getFirst());
         headers.stream().skip(1).forEach(header -> command.addAll(List.of("-Xclang", "bpf/" + header)));
         Run.command(command.toArray(String[]::new));

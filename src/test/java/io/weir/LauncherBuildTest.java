@@ -110,7 +110,8 @@ class LauncherBuildTest {
 
     @Test
     void building_an_old_commit_does_not_change_the_working_tree(@TempDir Path directory) throws Exception {
-        // The build directory exists but is not a clone, so git could use the enclosing repository by mistake.
+        // Weir builds an old commit in a separate clone, target/upgrade/old. This test leaves an empty directory there.
+        // A careless "git checkout" in that directory would act on the developer's own repository instead.
         String script = COMMIT_FUNCTION + """
                 . src/launcher/check.sh
                 ROOT=$1 TARGET=$1/target

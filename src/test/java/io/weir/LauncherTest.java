@@ -275,8 +275,8 @@ class LauncherTest {
     }
 
     /**
-     * The launcher first checks file ownership, and then runs its helper scripts. This test leaves the scripts out. So
-     * the error "No such file" proves that the launcher got past the ownership check.
+     * The error "No such file" is the sign that the launcher has skipped its ownership check. The launcher's next step
+     * is to load its helper scripts, which this test does not provide.
      */
     @ParameterizedTest
     @CsvSource({"CI=true, No such file", "CI=, root does not run files that other users can modify"})

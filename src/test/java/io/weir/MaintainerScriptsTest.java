@@ -133,7 +133,8 @@ class MaintainerScriptsTest {
     }
 
     @Test
-    void postinst_detects_a_live_data_path_even_without_pinned_links() throws Exception {
+    void postinst_detects_attached_bpf_programs_from_a_file_in_the_run_directory() throws Exception {
+        // postinst normally looks for pinned BPF links. But older Weir versions pinned no TC links before Linux 6.6.
         Path records = Files.createDirectories(root.resolve("run/weir/data-paths"));
         String name = root.resolve("sys/fs/bpf/weir").toString().substring(1).replace("/", "%2f");
         Files.writeString(records.resolve(name), "namespace\t1\t\ninterface\teth0\t2\n");
@@ -157,16 +158,17 @@ class MaintainerScriptsTest {
 
     @Test
     void removing_and_purging_the_package_deletes_the_generated_networkd_files() throws Exception {
-        // Removing the package deletes only vipDropIn. Purging it deletes all of these files except operatorDropIn.
         Path vipDropIn = writeDropIn("network/eth0.network.d/weir-setup.conf", "[Address]\nAddress=192.0.2.80/32\n");
         Path operatorDropIn = writeDropIn("network/eth0.network.d/weir.conf", "[Network]\nAddress=192.0.2.81/32\n");
         Path pairDropIn = writeDropIn("network/eth1.network.d/weir-setup.conf", "[Network]\nKeepConfiguration=yes\n");
         Path routesDropIn = writeDropIn("networkd.conf.d/weir-setup.conf", "[Network]\nManageForeignRoutes=no\n");
         stubCommand("userdel", RECORD_CALL);
+        // Removing the package deletes only the file that assigns the VIP.
         assertThat(run("postrm", Map.of(), "remove")).isZero();
         assertThat(Stream.of(vipDropIn, operatorDropIn, pairDropIn, routesDropIn)
                         .filter(Files::exists))
                 .containsExactly(operatorDropIn, pairDropIn, routesDropIn);
+        // Purging also deletes the other files that "weir setup" wrote, but keeps the operator's own file.
         assertThat(run("postrm", Map.of(), "purge")).isZero();
         assertThat(Stream.of(operatorDropIn, pairDropIn, routesDropIn).filter(Files::exists))
                 .containsExactly(operatorDropIn);

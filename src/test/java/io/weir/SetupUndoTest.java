@@ -111,7 +111,6 @@ class SetupUndoTest extends SwitchoverFixture {
 
     @Test
     void undo_stops_weir_before_renaming_the_revisions_directory() throws IOException {
-        // "revisions.old" already exists in this test, so undo must rename "revisions" to "revisions.old.2".
         assertThat(setup("--vip", "192.0.2.80", "--target", "192.0.2.21:80")).isZero();
         write("state/revisions.old/1", "first");
         Path revision = write("state/revisions/1", "second");
@@ -124,6 +123,7 @@ class SetupUndoTest extends SwitchoverFixture {
         new SetupUndo(etc, services).run(true, new PrintWriter(out));
 
         assertThat(commands).containsExactly("[systemctl, stop, weir] true", "[systemctl, restart, weir] false");
+        // The name "revisions.old" was already taken, so undo has renamed "revisions" to "revisions.old.2".
         assertThat(etc.resolve("state/revisions.old/1")).hasContent("first");
         assertThat(etc.resolve("state/revisions.old.2/1")).hasContent("second");
     }

@@ -21,22 +21,22 @@ import java.util.function.Predicate;
 final class ReplicatedFlows {
 
     /**
-     * When two nodes claim a flow, the one with the more recent packet wins. This margin allows for imprecise
-     * timestamps.
+     * If this node and a peer both claim a flow, the node that saw a packet last becomes the owner. Timestamps are
+     * imprecise, so the peer wins only if its packet is newer by this margin.
      */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
 
     /**
-     * When the replica table is full, this node cannot store the peer's new flows, and requests them again later.
-     * Resending is costly, so the request waits until 1/16 of the table is free.
+     * Flows that did not fit into the replica table are requested from the peer again, once 1/16 of the table is free.
+     * Requesting them whenever one slot is free would be too costly.
      */
     private static final int FREE_DIVISOR = 16;
 
     /**
-     * This node tracks at most twice as many flows per peer as the replica table can hold. It ignores reports of
-     * further flows, and requests them again later.
+     * Limits how many flows this node tracks per peer, as a multiple of the replica table's capacity. Flows over the
+     * limit are ignored for now, and requested again later.
      */
     private static final int CAPACITY_FACTOR = 2;
 
@@ -139,9 +139,10 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Finishes the resync of some hash buckets. Removes each flow in them that the peer did not resend.
+     * Called when the peer has finished resending the open flows in {@code syncBuckets}. Forgets any other flows in
+     * those hash buckets, because the peer no longer has them.
      *
-     * @param isFullSync whether the resync covered all buckets
+     * @param isFullSync whether the peer has resent all buckets
      */
     void onEnd(boolean isFullSync, long now) {
         int removed = flows.sweep(syncBuckets);
@@ -163,8 +164,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Asks this peer to resend a flow, if the peer has it. Two peers can report the same flow, but this node stores
-     * only one copy, so this peer's copy may have been overwritten.
+     * Asks the peer to resend a flow that it has reported before. This repairs a lost replica: if two peers report the
+     * same flow, the second report overwrites the first.
      */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
@@ -267,8 +268,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Applies the FIN and RST flags of a closed flow. A batch may hold two changes for one flow, such as "FIN seen" and
-     * then "closed". {@link #apply} uses only the last change, so it would miss the FIN.
+     * Keeps this node from missing a FIN or RST that the peer saw just before closing a flow. {@link #apply} handles
+     * only a flow's last change in each batch ("closed"), so this method applies the preceding change ("FIN seen").
      */
     private void applySkippedCloseFlags(
             List<Change> changes, long[] fingerprints, int index, long delayMillis, long now) {
@@ -347,8 +348,8 @@ final class ReplicatedFlows {
         // Both this node and the peer claim to own the flows in result.kept(). Schedule another attempt to resolve
         // these conflicts.
         result.kept().stream()
-                // The node that loses a conflict must store the flow as a replica. So skip the flow if the peer's Weir
-                // version is too old to store it.
+                // The node that loses a conflict keeps the flow as a replica. A peer with an older Weir version cannot
+                // store every kind of flow, so retry only the kinds that the peer supports.
                 .filter(flow -> owners.supports(owner, flow))
                 .forEach(flow -> requests.addConflict(flows.of(flow), owners.ownBucket(flow), now));
         if (!conflicts.isEmpty()) {

@@ -1,14 +1,14 @@
 package io.weir.flow;
 
 /**
- * Estimates a frame's network delay relative to a baseline: the lowest delay seen so far. The absolute delay is
- * unknown, because the nodes' clocks differ. The baseline rises by 1 ms every 10 s, to allow for clock drift.
+ * Estimates how much longer a peer's frame took to arrive than the fastest frame so far. The absolute transit time
+ * cannot be measured, because the nodes' clocks differ. Tolerates a clock drift of 1 ms per 10 s.
  */
 final class TransitDelay {
 
     /**
-     * A replicated flow's age is corrected for the replication delay, unless the delay is below this value. The data
-     * path tolerates an error of up to 500 ms in the age.
+     * A network delay below this value is too small to be worth adding to a replicated flow's age. The data path needs
+     * that age to be accurate only to 500 ms.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 

@@ -10,21 +10,21 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * After a failover, moves idle TCP flows to the new master, so that its limits and admin commands apply to them. Busy
- * flows need no help, because a node takes over a flow when it receives one of the flow's packets.
- *
- * <p>The new master claims the flows of each VIP that it gains. In addition, the old master sends TCP keepalives to
- * clients and targets, whose replies make the new master take over. The keepalives cover failovers that move only a
- * gateway address and no VIP.
- *
- * <p>A cloud takes seconds to reroute a VIP, so the replies may still reach the old master, which takes the flows back.
- * After the rerouting, the new master claims the flows again and sends its own keepalives; see {@link #routed}.
+ * After a failover, makes the new master the owner of idle TCP flows, so that its limits and admin commands apply to
+ * them. A node normally takes over a flow when a packet arrives, but idle flows send no packets. The steps are:
+ * <ol>
+ * <li>The new master claims the flows of each VIP that it has gained.
+ * <li>The old master sends TCP keepalives to clients and targets. Their replies reach the new master and trigger the
+ *     normal takeover. This step works even if only a gateway address has moved.
+ * <li>In a cloud, rerouting a VIP takes seconds, and the flows can fall back to the old master meanwhile. So after the
+ *     rerouting ({@link #routed}), the new master claims the flows again and sends keepalives itself.
+ * </ol>
  */
 final class VipMoves {
 
     /**
-     * When a VIP moves here, wait this long before claiming its flows. The old node releases them only after 2 s
-     * without traffic.
+     * The delay between gaining a VIP and claiming its flows. An earlier claim could fail, because the VIP's previous
+     * owner keeps any flow that had a packet in the last 2 s.
      */
     static final Duration DELAY = Duration.ofSeconds(3);
 

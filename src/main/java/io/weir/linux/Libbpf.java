@@ -29,8 +29,8 @@ public final class Libbpf {
 
     static {
         try {
-            // The callback's third argument is a va_list, which both x86-64 and arm64 pass as a pointer.
-            // Pointers are declared as longs, to make the thousands of discarded debug messages cheaper.
+            // The C callback takes (level, format, va_list). On x86-64 and arm64, a va_list is a pointer. Declare both
+            // pointers as longs, which is cheaper: libbpf sends thousands of debug messages that we discard.
             FunctionDescriptor signature = FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG);
             MethodHandle print = MethodHandles.lookup().findStatic(Libbpf.class, "print", signature.toMethodType());
             MemorySegment callback = Linker.nativeLinker().upcallStub(print, signature, Arena.global());

@@ -38,8 +38,8 @@ public final class NativeFunction {
     private static final int MAX_ARGS = 7;
 
     /**
-     * Calls any native function. All arguments are declared as pointers, so that Java keeps their memory alive during
-     * the call. An integer is passed as a pointer with that value.
+     * Calls any native function. Every argument is declared as a pointer, and integers are cast to pointers. Declaring
+     * longs instead would let Java free a pointer argument's memory during the call.
      */
     private static final MethodHandle CALL = LINKER.downcallHandle(
             FunctionDescriptor.of(JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS),

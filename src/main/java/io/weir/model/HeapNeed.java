@@ -37,8 +37,8 @@ public final class HeapNeed {
     private HeapNeed() {}
 
     /**
-     * The memory budget for host names that resolve to several addresses. Each name's first address is not counted,
-     * because it is already included in the configuration's estimated size.
+     * The heap budget for extra DNS addresses. A configuration's estimated size allows for one address per host name;
+     * all further addresses must fit into this budget.
      *
      * @param bytes the heap available for additional addresses
      * @param each for each host name, the bytes that one more address takes

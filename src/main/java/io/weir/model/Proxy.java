@@ -173,8 +173,8 @@ public record Proxy(
     }
 
     /**
-     * Returns the configured source NAT addresses, sorted. If the list lacks an address family, Weir chooses that
-     * family's source address itself.
+     * Returns the configured source NAT addresses, sorted. If none is an IPv4 address, Weir chooses the IPv4 source
+     * automatically, and likewise for IPv6.
      */
     public List<IpAddress> sourceAddresses(Settings settings) {
         List<IpAddress> common = translatesSource() ? settings.sourceAddresses() : List.of();

@@ -220,8 +220,8 @@ public final class Node implements AutoCloseable {
         this.operations = new NodeOperations(local, sharedConfig.revisions(), this::applySettings);
         clusterService.ifPresent(cluster -> {
             cluster.start(engine, probes, dataplane, scheduler);
-            // The cluster service uses the engine, so it must close first. Resources close in reverse order, so
-            // register the service again here.
+            // At shutdown, the cluster service must close before the engine that it uses. The resource added last is
+            // closed first, so add the service a second time.
             resources.add(cluster, ClusterService::close);
         });
 

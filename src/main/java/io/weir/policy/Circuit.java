@@ -138,8 +138,8 @@ public sealed interface Circuit {
         boolean rateApplies = total.concluded() >= breaker.minRequests();
         boolean isOverThreshold = total.errors() >= breaker.errorThreshold()
                 && (!rateApplies || total.errorRate() >= breaker.errorRateThreshold());
-        // Open the circuit only if this sample has an error. The error rate alone is not enough, because it also rises
-        // when old successes expire from the window.
+        // The error rate can cross the threshold merely because old successes have left the sliding window. That must
+        // not open the circuit, so also require a new error.
         if (!isOverThreshold || sample.errors() == 0) {
             return Transition.stayed(new Closed(window));
         }

@@ -31,8 +31,7 @@ public record Imbalance(List<Load> loads, int reconnecting) {
     public int[] shares() {
         int[] shares = new int[loads.size()];
         int remaining = reconnecting + loads.stream().mapToInt(Load::open).sum();
-        // When connections do not divide evenly, prefer to leave the extra ones on the busiest targets, so that fewer
-        // have to move.
+        // Sort the busiest targets first, so that rounding favours them and fewer connections have to move.
         List<Integer> unlimited =
                 new ArrayList<>(IntStream.range(0, shares.length).boxed().toList());
         unlimited.sort(Comparator.comparing(i -> -loads.get(i).open()));
@@ -78,8 +77,8 @@ public record Imbalance(List<Load> loads, int reconnecting) {
         int[] weights = new int[surplus.length];
         for (int i = 0; i < weights.length; i++) {
             if (surplus[i] < 0) {
-                // The weight is the number of connections that the target lacks. The least-connections algorithm
-                // already favours underloaded targets, so it uses the normal weight.
+                // The more connections a target lacks, the more new ones it should get. The least-connections algorithm
+                // does that by itself; other algorithms need the shortfall as the weight.
                 weights[i] = isLeastConnections ? loads.get(i).weight() : -surplus[i];
             }
         }

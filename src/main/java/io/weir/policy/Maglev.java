@@ -107,13 +107,14 @@ public final class Maglev {
 
         int[] fill(int[] quotas, int[] order) {
             int rounds = Math.min(MAX_ROUNDS, Arrays.stream(quotas).max().orElseThrow());
-            // Each target claims its slots evenly over the rounds: for example, 10 slots in 4 rounds as 2, 3, 2, 3. The
-            // while loop replaces a division, which would be slower.
+            // The targets take turns claiming slots. Each target's quota is spread evenly over the rounds: with 4
+            // rounds, a quota of 10 slots is claimed as 2 + 3 + 2 + 3.
             int[] carry = new int[quotas.length];
             int free = size;
             for (int round = 0; round < rounds; round++) {
                 for (int rank = 0; rank < quotas.length; rank++) {
                     int due = carry[rank] + quotas[rank];
+                    // This loop runs (due / rounds) times. Repeated subtraction is faster than a division here.
                     while (due >= rounds) {
                         due -= rounds;
                         slots[free > freeSlots.length ? nextFree(rank) : nearestFree(rank, free)] = order[rank];

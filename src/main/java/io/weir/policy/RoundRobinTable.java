@@ -20,12 +20,10 @@ public final class RoundRobinTable {
 
     private RoundRobinTable() {}
 
-    /**
-     * Returns the possible table sizes, best first. The best size holds a whole number of round-robin cycles. For
-     * example, the weights 2 and 1 give a cycle of 3 slots.
-     */
+    /** Returns the possible sizes of the round-robin table, best first. */
     public static List<Integer> sizes(int[] weights, List<Integer> defaults) {
         int divisor = gcd(weights);
+        // The length of the repeating pattern. For example, the weights A=2 and B=1 repeat "A B A", so the cycle is 3.
         long cycle = Arrays.stream(weights).asLongStream().sum() / divisor;
         if (cycle == 0 || cycle > defaults.getFirst() || defaults.getFirst() == 1) {
             return defaults;

@@ -73,8 +73,8 @@ public sealed interface SharedFact {
     record Circuit(long epoch, boolean open, boolean held, String reason, HybridTime at) implements SharedFact {
 
         /**
-         * Decides which of two conflicting reports wins. Each epoch starts with a closed circuit, which may open later.
-         * So within an epoch "open" wins, and a delayed "closed" report cannot close the circuit again.
+         * Orders the peers' reports, so that a delayed "closed" report cannot undo a newer "open" report. Closing a
+         * circuit increments its epoch, so if two reports have the same epoch, the "open" one is newer.
          */
         private static final Comparator<Circuit> ORDER = Comparator.comparingLong(Circuit::epoch)
                 .thenComparing(Circuit::open)

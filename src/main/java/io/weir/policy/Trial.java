@@ -42,14 +42,11 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
         return seen.started() > seen.concluded();
     }
 
-    /**
-     * Returns the target's weight multiplier while its circuit breaker is half-open. The multiplier doubles every
-     * {@code stepMs} until enough trial connections have started. It is then 0 while the breaker waits for their
-     * results.
-     */
+    /** Returns the fraction of its normal weight that the target gets while its circuit breaker is half-open. */
     double share(long stepMs, long now) {
         // Keep doubling the target's weight, so that it gets its trial connections even if traffic is low.
         long doublings = Math.min(30, Math.max(0, now - since) / stepMs);
+        // Once enough trial connections have started, send no more, and wait for their results.
         return filledAt.isPresent() ? 0 : Math.min(1, firstShare * (1L << doublings));
     }
 

@@ -4,7 +4,7 @@ import io.weir.model.WhenNoTarget;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Why a target counts as unhealthy although it has not failed this node's checks. Such targets are a last resort. */
+/** Whether a target's "unhealthy" status is in doubt, and why. A doubtful target can still serve as a last resort. */
 public enum UnhealthyOrigin {
     /** The normal case: the target's health status is not in doubt. */
     NONE,

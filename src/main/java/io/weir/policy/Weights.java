@@ -124,8 +124,8 @@ public final class Weights {
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);
-            // If all targets are excluded or half-open, use the configured weights. This keeps a single target with a
-            // half-open circuit breaker from getting all the traffic.
+            // If all targets have failed, fall back to the configured weights. A target with a half-open circuit
+            // breaker still counts as failed here. Otherwise that one target would get all the traffic.
             exact[i] = anyAvailable ? share(candidate) : lastResortShare(candidate, rejects);
             if (!candidate.isSpare()) {
                 configured.accept(candidate.weightPerAddress());
@@ -147,14 +147,12 @@ public final class Weights {
         return List.copyOf(result);
     }
 
-    /**
-     * Scales the weights to add up to {@code total}. In small groups, each weight may be rounded separately, so that
-     * equal weights stay equal. The sum can then be a little off.
-     */
+    /** Scales the weights for display, so that they add up to about {@code total}. */
     private static int[] shares(int[] parts, int total) {
         if (total >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {
             return Apportionment.of(parts, total);
         }
+        // Round each weight separately, so that equal weights look equal, even if the sum is then slightly off.
         double sum = Arrays.stream(parts).asDoubleStream().sum();
         return Arrays.stream(parts)
                 .map(part -> part == 0 ? 0 : (int) Math.max(1, Math.round(total * (part / sum))))

@@ -111,7 +111,7 @@ public final class HealthProber implements AutoCloseable {
                     : new HealthTrack(probe.check(), initial, 0, 0, OptionalLong.empty());
         }
 
-        /** Whether this check may have failed only because our own link was still down. If so, it should be retried. */
+        /** Whether to retry a failed check, because it may have started just before this host's link came back up. */
         boolean mayHaveBegunWithoutLink(CheckResult result) {
             // The previous check's error tells us whether our link was down. The kernel's link events can be too late.
             return track.status() == Status.UNHEALTHY
@@ -125,8 +125,8 @@ public final class HealthProber implements AutoCloseable {
             if (!other.equals(probe)) {
                 track = track.under(other.check());
             }
-            // Store the new probe even if it equals the old one. The old probe would keep an outdated Proxy object in
-            // memory.
+            // Two equal probes can refer to different Proxy objects. Always store the new probe, so that the outdated
+            // Proxy can be garbage-collected.
             probe = other;
         }
     }
@@ -280,8 +280,8 @@ public final class HealthProber implements AutoCloseable {
         long now = clock.getAsLong() / 1_000_000;
         switch (result) {
             case CheckResult.Passed _ -> {
-                // If only our own link was at fault, one passed check is enough to make the target healthy. We
-                // cannot wait for more, because keepalived may move the VIPs back here within seconds.
+                // After an outage of this host's link, targets must recover quickly, because keepalived may return the
+                // VIPs within seconds. So a target that was merely unreachable needs only one passed check.
                 boolean wasUnreachable = entry.track.status() == Status.UNHEALTHY && !entry.hasTargetFault;
                 entry.track = (wasUnreachable ? HealthTrack.of(entry.probe.check()) : entry.track).after(true, now);
                 entry.hasTargetFault &= entry.track.status() != Status.HEALTHY;

@@ -28,8 +28,8 @@ record MysqlCheck() implements Check {
             SendExpect.littleEndian(0x88201, 4) + SendExpect.littleEndian(1 << 24, 4) + (char) 33 + "\0".repeat(23);
 
     /**
-     * MariaDB's request for ed25519 authentication. The health check must reply with a dummy signature of the correct
-     * length, or the server counts the handshake as failed.
+     * The packet with which MariaDB asks for an ed25519 signature. The health check sends a dummy signature. Its length
+     * must be correct, or MariaDB counts a connection error against this host.
      */
     private static final String ED25519 = (char) 0xfe + "client_ed25519\0";
 

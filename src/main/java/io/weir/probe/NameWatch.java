@@ -100,11 +100,10 @@ public final class NameWatch implements AutoCloseable {
                 .sum();
     }
 
-    /**
-     * Estimates the heap use of a host name's addresses. A former address has no health checks or metrics, so we assume
-     * that it needs a quarter as much memory as a current address.
-     */
+    /** Estimates the heap use of a host name's addresses, in bytes. */
     private long heapUse(NameStatus name) {
+        // Weir also remembers addresses that recently disappeared from DNS ("former"), in case they return. They have
+        // no health checks or metrics, so count each as a quarter of an address.
         return budget.need(name.host(), name.addresses().size() + name.former().size() / 4);
     }
 

@@ -11,9 +11,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A host name's recent addresses. Answers are merged, because some DNS servers return only a subset each time.
+ * The addresses from a host name's recent DNS answers. One answer is not enough, because some DNS servers return a
+ * different subset each time.
  *
- * @param missed how many answers in a row have omitted each address
+ * @param missed for each address, how many answers in a row have omitted it
  */
 record NamedAddresses(SortedMap<IpAddress, Integer> missed, List<IpAddress> used) {
 

@@ -41,8 +41,8 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns a copy that connects to the target as the proxy does, with the same PROXY protocol and DSR settings. By
-     * default, these settings do not apply if the check has a separate port.
+     * Returns a copy of this health check that imitates the proxy's client traffic, using its PROXY protocol and DSR
+     * settings. A check on a dedicated health port ignores those settings by default.
      */
     public Probe behind(Proxy proxy) {
         List<Integer> codes = AnnotatedList.of(check.expectedCodes(), List.of(proxy), List.of());

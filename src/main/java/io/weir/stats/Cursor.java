@@ -43,8 +43,8 @@ public record Cursor(Flow.Peer client, Flow.Peer vip, Protocol protocol) impleme
 
     @Override
     public int compareTo(Cursor other) {
-        // The client's address and port almost always decide the order, so compare them inline. This speeds up sorting,
-        // because the JVM's C1 compiler would not inline a helper method.
+        // Fast path: the client's address and port almost always decide the order. This code is inlined by hand,
+        // because the JVM's C1 compiler would not inline it.
         IpAddress address = client.address();
         IpAddress otherAddress = other.client.address();
         if (address.high() == otherAddress.high() && address.family() == otherAddress.family()) {

@@ -21,7 +21,7 @@ class ControlPartTest {
     private static final double FAILS = Double.NaN;
 
     @Test
-    void the_comparison_uses_the_median_ratio() throws Exception {
+    void a_benchmark_compares_two_weir_versions_by_the_median_ratio_of_their_run_times() throws Exception {
         // The two versions take turns running first. The last six arguments are their times, in execution order:
         //   round 1: current 1, release 4   (ratio 0.25)
         //   round 2: release 10, current 4  (ratio 0.40, the median)
@@ -35,7 +35,7 @@ class ControlPartTest {
     }
 
     @Test
-    void a_benchmark_has_no_performance_goal_if_its_baseline_is_an_unreleased_commit() throws Exception {
+    void a_benchmark_against_an_unreleased_commit_reports_the_time_ratio_but_sets_no_goal() throws Exception {
         Row row = compareWith(REVISION, 1, 1, 4);
 
         assertThat(row.note()).isEqualTo("ratio 0.25, 0.25 to 0.25");
@@ -43,16 +43,19 @@ class ControlPartTest {
     }
 
     @Test
-    void a_benchmark_tolerates_a_failing_baseline_only_if_the_baseline_is_unreleased() throws Exception {
+    void a_benchmark_continues_if_the_commit_that_it_compares_against_fails() throws Exception {
         Row row = compareWith(REVISION, 2, 1, FAILS, 2);
 
         assertThat(row.values()).containsOnlyKeys("weir");
         assertThat(row.note()).endsWith("0123abcd failed: too large");
+        // A failure of a released version, however, aborts the benchmark.
         assertThatThrownBy(() -> compareWith(RELEASE, 1, 1, FAILS)).hasMessage("dce33878 failed: too large");
     }
 
     @Test
-    void scalability_is_checked_only_when_the_input_grows_tenfold() throws Exception {
+    void a_benchmark_allows_a_10_times_larger_workload_to_take_12_times_as_long() throws Exception {
+        // Workloads of size 1, 16 and 160 take 1, 2 and 26 seconds. Only the sizes 16 and 160 differ by a factor of 10,
+        // so only their times are compared. The time grows 13-fold, and the limit is 12-fold.
         List<Row> rows = run(Optional.empty(), List.of(1, 16, 160), 1, 2, 26);
 
         assertThat(rows)

@@ -10,8 +10,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SamplesTest {
 
     /**
-     * The columns are the sample count, and the ranks of the confidence interval's lower and upper bounds. The expected
-     * ranks come from statistical tables for the sign test.
+     * Each row gives a sample count and the expected confidence interval of the median. For example, "9, 2, 8" means
+     * that with 9 sorted samples, the interval runs from the 2nd to the 8th. The rows come from published tables for
+     * the sign test.
      */
     @ParameterizedTest
     @CsvSource({"1, 1, 1", "6, 1, 6", "9, 2, 8", "11, 2, 10", "31, 10, 22"})

@@ -18,12 +18,10 @@ public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age,
     /** @param group the id of a group of proxies that share their session persistence entries */
     public record Key(int group, Cidr client) {}
 
-    /**
-     * Merges two entries for one client, keeping the newer one. The result gets the longer of the two TTLs, unless the
-     * newer entry assigns the client to a different server address.
-     */
+    /** Merges two entries for one client. The newer entry decides which server the client gets. */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry newer = other.age.compareTo(age) < 0 ? other : this;
+        // Keep the longer TTL if the newer entry clears the assignment, or if both entries have the same server IP.
         boolean extend =
                 newer.server.isEmpty() || server.map(Endpoint::address).equals(other.server.map(Endpoint::address));
         Duration longest = ttl.compareTo(other.ttl) < 0 ? other.ttl : ttl;

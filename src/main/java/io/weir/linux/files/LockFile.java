@@ -12,12 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/**
- * A file lock that keeps other Weir processes out.
- *
- * <p>Older Weir versions use a different lock file. We take a shared lock on that file to keep them out too. An
- * exclusive lock would be unsafe: any user could block Weir by holding a read lock on the old file.
- */
+/** A file lock that keeps other Weir processes out, including older versions that use the {@code legacy} file. */
 public final class LockFile {
 
     private static final int MAX_READS = 5;
@@ -53,6 +48,8 @@ public final class LockFile {
         if (lock == null) {
             return Optional.empty();
         }
+        // A shared lock is enough to block an older Weir version. Avoid an exclusive lock here: any user could deny us
+        // that lock by holding a read lock on the legacy file.
         FileLock shared = legacyFile.tryLock(position, 1, true);
         if (shared == null) {
             lock.release();

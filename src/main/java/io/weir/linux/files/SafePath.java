@@ -88,8 +88,8 @@ public final class SafePath {
     }
 
     private void requireSafe(Entry entry) throws IOException {
-        // Skip the owner check for a regular file in a directory that only trusted users can write to. Such a file may
-        // be a log whose owner was changed by logrotate.
+        // A regular file may have any owner, because logrotate can change the owner of a log. But if untrusted users
+        // can write to the directory (isShared), they could have planted the file, so check its owner too.
         if (!entry.isFile() || isShared) {
             requireOwner(entry, trust);
         }

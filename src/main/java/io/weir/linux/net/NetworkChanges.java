@@ -113,8 +113,7 @@ public final class NetworkChanges implements AutoCloseable {
         Neighbour neighbour = new Neighbour(entry.interfaceIndex(), ByteBuffer.wrap(entry.address()));
         ByteBuffer mac = ByteBuffer.wrap(entry.mac());
         if (isDeleted || !mac.hasRemaining()) {
-            // The neighbour is deleted or unresolved. If it had a MAC address, flows may have cached that address, so
-            // report a change.
+            // Report a change if the neighbour has just lost its MAC address, because flows may have cached it.
             return macs.remove(neighbour) != null || mac.hasRemaining();
         }
         if (macs.size() >= MAX_NEIGHBOURS) {

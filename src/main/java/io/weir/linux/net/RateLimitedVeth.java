@@ -39,8 +39,8 @@ public record RateLimitedVeth(int txIfindex, int rxIfindex) {
     private static final int LINKLAYER_ETHERNET = 1;
 
     /**
-     * The TBF qdisc can only limit bytes per second. We make it add this overhead to each packet's size. All packets
-     * then count about the same, so the byte limit acts as a packet limit.
+     * Turns the TBF qdisc's limit on bytes per second into a limit on packets per second. TBF adds this overhead to
+     * each packet's size. The overhead dwarfs the real size, so all packets cost about the same.
      */
     private static final int OVERHEAD_BYTES = 60_000;
 

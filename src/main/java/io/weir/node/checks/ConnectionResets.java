@@ -89,8 +89,10 @@ public final class ConnectionResets {
         if (!resetProxies.isEmpty()) {
             countActive(key -> resetProxies.contains(key.proxy()) && !healthy.contains(key), failed);
         }
-        // Reset a target's connections when the target fails. This node may later take over more connections from a
-        // peer. So repeat the reset if the count rises while the target is out of service.
+        // Find the targets whose connections must be reset:
+        // - a target that has just failed;
+        // - an out-of-service target that has gained connections, because this node took them over from a peer;
+        // - a failed target that was serving as a last resort until now.
         Set<Place> due = new HashSet<>();
         failed.forEach((key, count) -> {
             Long previous = countsAtLastScan.get(key);

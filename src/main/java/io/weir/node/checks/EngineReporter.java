@@ -51,8 +51,8 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.report(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // A local fault is a problem on this host, such as a missing route. Tell the engine when one begins or ends,
-        // even though the target stays unhealthy.
+        // The target may stay unhealthy while the cause changes. Tell the engine if the fault has moved from the target
+        // to this host (such as a missing route), or back.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {

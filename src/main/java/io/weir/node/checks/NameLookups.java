@@ -127,8 +127,8 @@ final class NameLookups implements AutoCloseable {
 
     /** Reports the addresses of a host name, whether they came from DNS or from the cache file. */
     private void report(NameStatus name) {
-        // Even after a failed lookup, the name may have addresses from the cache file. Report them, because the engine
-        // has no other way to get them.
+        // If the lookup failed, the addresses may come from the cache file. The engine does not read that file, so it
+        // needs this report anyway.
         if (!name.isUnresolved()) {
             engine.report(
                     new Event.NamesResolved(Map.of(name.host(), name.addresses()), Map.of(name.host(), name.former())));

@@ -37,10 +37,10 @@ final class PolledFile {
     ReadResult poll(boolean isUrgent, boolean isDue, Supplier<Set<Integer>> knownPorts) {
         Map<String, Object> before = attributesAtPoll;
         attributesAtPoll = attributes();
-        // To avoid reading a half-written file, wait until two polls see the same attributes. Stop waiting if a rename
-        // replaces the file, because a rename is atomic.
+        // Avoid reading a half-written file: wait until the file is unchanged between two polls.
         boolean isStable = isUrgent
                 || attributesAtPoll.equals(before)
+                // A file that was replaced during that wait is complete, because a rename is atomic.
                 || !before.equals(attributesAtRead) && !isSameFile(before, attributesAtPoll);
         unstablePolls = isStable ? 0 : unstablePolls + 1;
         if (unstablePolls >= MAX_UNSTABLE_POLLS) {

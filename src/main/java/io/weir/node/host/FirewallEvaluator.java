@@ -109,8 +109,8 @@ record FirewallEvaluator(Map<String, List<JsonNode>> rules, FirewallPacket packe
             return Optional.empty();
         }
         if (matches == FirewallMatch.MAYBE) {
-            // We cannot tell whether this rule matches. It is safe to skip if its verdict is the expected one. For
-            // example, an "accept" rule makes no difference if a later rule accepts the packet anyway.
+            // The rule may or may not match, so both cases must lead to the expected outcome. Check the "match" case
+            // here. Check the "no match" case by continuing with the next rule.
             return outcome == expected ? Optional.empty() : Optional.of(Outcome.UNSURE);
         }
         return Optional.of(outcome);

@@ -50,8 +50,8 @@ public final class HostListeners {
     }
 
     /**
-     * {@link #expand} splits a proxy into one copy per VIP. This method merges the copies again if the proxy translates
-     * between IPv4 and IPv6.
+     * Undoes {@link #expand}, which splits a proxy into one copy per VIP. Affects only proxies that translate between
+     * IPv4 and IPv6.
      */
     static Stream<Proxy> mergeCrossFamily(Stream<Proxy> expanded) {
         Map<String, List<Proxy>> byName =

@@ -32,8 +32,10 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to check for new targets. Weir may have to attach to another interface to see their replies. A short
-     * delay is harmless, because the egress hook of the client-facing interface translates the replies in the meantime.
+     * How often to check for new targets.
+     *
+     * <p>A new target's replies may arrive on an interface that Weir is not attached to yet. Attaching a little late is
+     * harmless, because Weir also translates replies as they leave the client-facing interface.
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
@@ -163,10 +165,7 @@ public final class HostWatch implements AutoCloseable {
         onReport.accept(targets);
     }
 
-    /**
-     * Returns the interface on which each target's replies arrive. That is "lo" for a target at one of this host's
-     * non-loopback addresses.
-     */
+    /** Returns the interface on which each target's replies arrive. */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));
         Set<IpAddress> local = host.addresses();

@@ -163,8 +163,8 @@ record SourceChecks(
     }
 
     /**
-     * Warns if a NAT source network overlaps a local subnet. Targets in that subnet would ARP for the NAT source
-     * address instead of replying through the router.
+     * Warns if a prefix in {@code :source-networks} overlaps a local subnet. Replies to that prefix must go through the
+     * BGP router, but targets in the subnet would try to deliver them directly, by ARP.
      */
     private Optional<String> overlap(IpAddress address) {
         return host.networks().stream()
@@ -178,8 +178,8 @@ record SourceChecks(
     }
 
     /**
-     * Warns if a local target's replies would leave this host instead of reaching Weir. The target replies to the NAT
-     * source address, so that address must be assigned to this host.
+     * Warns if a target runs on this host, but the NAT source address is not assigned to this host. The target's
+     * replies to that address would then go out to the network instead of reaching Weir.
      */
     private Stream<String> repliesLeaveHost() {
         Set<IpAddress.Family> crossed = SourceUses.crossedFamilies(proxy, targets);

@@ -47,8 +47,8 @@ public final class VipFile {
             return List.of();
         }
         HostAddresses host = HostAddresses.read();
-        // Ignore /32 and /128 addresses when choosing each VIP's interface. They may be the VIPs themselves, which only
-        // the master has. The master and the backup must make the same choice.
+        // The master and the backup must choose the same interface for each VIP. So ignore /32 and /128 addresses,
+        // which may be VIPs that only the master has.
         host.networks().removeIf(network -> network.equals(Cidr.of(network.address())));
         return floatingIps(desired, nodes.get())
                 .flatMap(address -> host.linkOf(address).stream().map(link -> Cidr.of(address) + " " + link))

@@ -22,9 +22,12 @@ import java.util.Queue;
 final class SortedCursors implements AutoCloseable {
 
     /**
-     * The number of cursors that are sorted together as one run, chosen to fit in the CPU cache. Keep a run above 128
-     * KiB, so that malloc uses mmap and freed memory returns to the kernel. {@link #sort} requires a power of two, at
-     * most 2^14.
+     * How many cursors are sorted in one batch. The constraints are:
+     * <ul>
+     * <li>{@link #sort} needs a power of two, at most 2^14.
+     * <li>A batch should fit in the CPU cache.
+     * <li>A batch should exceed 128 KiB. malloc then uses mmap, so freed memory returns to the kernel.
+     * </ul>
      */
     private static final int RUN_SIZE = 4096;
 
@@ -122,11 +125,8 @@ final class SortedCursors implements AutoCloseable {
         }
     }
 
-    /**
-     * Sorts a batch in two passes. The first sorts roughly, by the leading bits of each key. It uses a long[], which
-     * sorts faster than objects. The second pass only has to resolve ties.
-     */
     private static Cursor[] sort(List<Cursor> batch) {
+        // Longs sort faster than objects. So presort one long per cursor: the start of its sort key, plus its index.
         long[] order = new long[batch.size()];
         for (int i = 0; i < order.length; i++) {
             order[i] = prefix(batch.get(i).client()) * RUN_SIZE + i;
@@ -136,6 +136,7 @@ final class SortedCursors implements AutoCloseable {
         for (int i = 0; i < order.length; i++) {
             sorted[i] = batch.get((int) (order[i] & (RUN_SIZE - 1)));
         }
+        // The array is now almost in order, so the exact sort has little left to do.
         Arrays.sort(sorted);
         return sorted;
     }

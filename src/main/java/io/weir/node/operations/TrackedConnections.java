@@ -130,8 +130,7 @@ public final class TrackedConnections implements Connections {
                 addToCache(new CachedListing(filter, page.next().get(), listing));
                 isCached = true;
             } else {
-                // An earlier query may have left the next page in the cache. Discard that page, because it may be
-                // outdated.
+                // Evict any next page that an earlier query has cached, so that this caller gets a fresh one.
                 page.next().flatMap(next -> take(filter, next)).ifPresent(Listing::close);
             }
             return page;
@@ -222,8 +221,8 @@ public final class TrackedConnections implements Connections {
 
         private SortedCursors scan() {
             close();
-            // Without a filter, it is faster to collect the keys without decoding the flows. But expired flows cannot
-            // be skipped that way, and waste buffer space. So use this shortcut only with a large buffer.
+            // Reading only the flows' keys is faster than decoding whole flows. It works only for an unfiltered
+            // listing. It also needs a large buffer, because the keys of expired flows are collected too.
             boolean keysOnly = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             buffer = Optional.of(sorted);

@@ -286,8 +286,10 @@ public final class ClusterService implements AutoCloseable {
         if (membership.peers().isEmpty()) {
             return Optional.empty();
         }
-        // Call missingConnections() twice. While we wait, a peer may take over a dead node's connections ("orphans"),
-        // and we need copies of those too.
+        // Wait in three steps:
+        // 1. This node receives its peers' connections.
+        // 2. The peers take over the connections of any dead nodes.
+        // 3. This node receives those connections too.
         return missingConnections().or(orphans::blocker).or(this::missingConnections);
     }
 
@@ -340,8 +342,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Gives each live node a share of the NAT source ports. This happens only when a node joins. A node's failure does
-     * not free its ports, because its connections may still be open.
+     * Divides the NAT source ports among the live nodes. Called when a node joins, but not when one fails: the failed
+     * node's connections may still be using its ports.
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.liveNodes());

@@ -26,8 +26,8 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
             case FlowEvent.Closed closed -> {
                 Duration idle = Duration.ZERO;
                 CloseFlags flags = CloseFlags.NONE;
-                // A connection can look idle here while its traffic goes through a peer. Send the idle time with the
-                // deletion, so that a peer that has seen newer packets can keep the connection.
+                // Deleting a connection here must not kill it on a peer that now carries its traffic. So tell the peers
+                // how long it was idle here. A peer that has seen a more recent packet keeps it.
                 if (raw.change() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP) {
                     idle = end.idle();
                     flags = new CloseFlags(CloseFlags.DELETED);

@@ -9,17 +9,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks a node's first synchronization with its peers. The node becomes ready when the transfer finishes, or when the
- * transfer has made no progress for {@link #STALL_TIMEOUT}. The timeout does not apply while the node cannot join
- * because another node has its name.
+ * Keeps a starting node unready until it has received its peers' state. The node gives up waiting if nothing arrives
+ * for {@link #STALL_TIMEOUT}. But a node whose name is already in use in the cluster keeps waiting.
  */
 public final class InitialSync {
 
     private static final Logger LOG = LoggerFactory.getLogger(InitialSync.class);
 
     /**
-     * How long to wait for a sync that makes no progress. Older Weir versions do not report progress, so a long
-     * transfer from such a peer also hits this timeout.
+     * The node stops waiting for its peers' state after this long without progress. Older Weir versions report no
+     * progress, so with such a peer this value limits the whole transfer.
      */
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 

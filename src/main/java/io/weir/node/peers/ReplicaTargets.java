@@ -30,17 +30,14 @@ import java.util.function.UnaryOperator;
  */
 record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> withReplicas) {
 
-    /**
-     * Tells the engine which targets the peers are using.
-     *
-     * <p>Skips proxies with {@code :on-unhealthy :reset}. A peer's target may be missing from our configuration. With
-     * that option, Weir would treat the target as unhealthy and reset its working connections.
-     */
+    /** Tells the engine which targets the peers' connections use, even targets that this node has not configured. */
     void onReplicasStored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();
         tcpByProxy(flows)
                 .forEach((name, proxyFlows) -> snapshot.proxy(name)
                         .map(Snapshot.ProxyStatus::proxy)
+                        // With :on-unhealthy :reset, Weir would mistake an unconfigured target for a failed one, and
+                        // reset its working connections. So skip proxies with that option.
                         .filter(proxy -> proxy.option(ProxyOption.ON_UNHEALTHY) != OnUnhealthy.RESET)
                         .ifPresent(proxy -> addTargets(proxy, proxyFlows, targets)));
         report(targets);
@@ -69,8 +66,12 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     }
 
     /**
-     * Restores targets that the engine has freed too early. The engine frees a target when no flow uses it, but a peer
-     * may send a new flow for that target at the same moment.
+     * Repairs the result of this race:
+     * <ol>
+     * <li>The engine sees that no flow uses a target.
+     * <li>A peer replicates a new flow that uses the target.
+     * <li>The engine removes the target from the BPF map, so this method must add it back.
+     * </ol>
      */
     void onTargetsChanged(Snapshot before, Snapshot after) {
         Set<Endpoint> freed = new HashSet<>(before.targets().values());

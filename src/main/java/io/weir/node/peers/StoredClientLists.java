@@ -16,9 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A copy of the access lists on disk, for use at startup. Normally the lists are saved with the cluster configuration.
- * This copy is needed only if {@code :revisions} is off, or if an older Weir version saved the configuration without
- * the lists.
+ * Saves the allow and deny lists for the next start. This file is a fallback: with {@code :revisions true}, the lists
+ * are part of the saved cluster configuration, unless an older Weir version saved it.
  */
 public record StoredClientLists(Path file) {
 

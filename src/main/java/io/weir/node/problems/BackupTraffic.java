@@ -66,12 +66,7 @@ public final class BackupTraffic {
                 .toList();
     }
 
-    /**
-     * Returns the VIPs whose traffic should go to another node, keyed by proxy number.
-     *
-     * <p>A VIP outside the local subnets is included only if this node is not master of any VRRP instance. Routers may
-     * send such a VIP's traffic to any master on purpose.
-     */
+    /** Returns the VIPs whose traffic should go to another node, keyed by proxy number. */
     static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =
                 roles.values().stream().filter(VipRole.Master.class::isInstance).count();
@@ -81,6 +76,8 @@ public final class BackupTraffic {
                 Listen listen = status.proxy().listen();
                 listen.address()
                         .filter(_ -> listen.addresses().stream().noneMatch(host::has))
+                        // A VIP outside the local subnets may be routed to any VRRP master on purpose. So if this node
+                        // is a master, check only on-link VIPs.
                         .filter(vip -> masters == 0 || host.isOnLink(vip))
                         .ifPresent(vip -> foreign.put(status.number(), vip));
             }
@@ -108,8 +105,7 @@ public final class BackupTraffic {
         targets.removeAll(shared);
         Map<Integer, Long> packetsNow = new HashMap<>();
         counts.targets(targets).forEach((target, traffic) -> {
-            // If the target runs on this host, ignore its replies. This node sees them even if the clients connect
-            // through another node.
+            // Ignore replies from a target on this host: they pass through here no matter which node has the VIP.
             long replies = isLocal.test(target) ? 0 : traffic.reverse().packets();
             packetsNow.put(target, traffic.forward().packets() + replies);
         });

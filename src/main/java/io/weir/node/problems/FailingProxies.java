@@ -122,8 +122,8 @@ public final class FailingProxies {
     }
 
     /**
-     * Clears a proxy's failures when its VIP leaves this host. Without the VIP, no successful connection can arrive to
-     * clear the failures.
+     * Forgets a proxy's connection failures when its VIP leaves this host. Normally the next successful connection
+     * clears the failures, but this host will get no more connections.
      */
     private void forgetFailuresOfLostVips(List<ProxyStatus> proxies, HostAddresses host, Instant now) {
         // Detect a lost VIP from the host's addresses, because the VRRP role may be unknown.

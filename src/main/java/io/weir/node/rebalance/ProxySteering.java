@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolean isLeastConnections) {
 
     /**
-     * How long {@link #remove} keeps trying to restore the normal weights. Restoring them needs space in a BPF map, and
-     * freed space becomes usable only after 2 s.
+     * How long {@link #remove} retries if a BPF map is too full to restore the normal weights. Retrying helps, because
+     * Weir can reuse freed map space after 2 s.
      */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
 

@@ -31,9 +31,9 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
         if (current.isEmpty() || !state.desired().equals(Optional.of(groups.configuration()))) {
             return Optional.of("the configuration has changed");
         }
-        // hasSameTargets() misses one case: if all targets fail at once, they all stay in use as a last resort. So
-        // check temporaryWeight() too.
+        // Detect a failed target. Normally it drops out of its group, so hasSameTargets() is false.
         if (!current.get().hasSameTargets(groups)
+                // If all targets fail at once, Weir keeps using them, but marks their weights as temporary.
                 || current.get().temporaryWeight().isPresent()) {
             return Optional.of("a target has failed, or was drained, added or removed");
         }

@@ -87,8 +87,8 @@ final class TargetPool {
                 .filter(i -> steering[i] > 0)
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
-        // Changing the weights rebuilds the Maglev table, so do it only if the set of underloaded targets has changed.
-        // For an unchanged set, the new weights would have about the same ratios as the old ones.
+        // Avoid needless rebuilds of the Maglev table. While the same targets are underloaded, their relative weights
+        // barely change, so keep the current weights.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

@@ -83,7 +83,7 @@ public final class ReloadRecord {
 
     /** Saves a copy of the configuration file, to detect later edits. */
     public void recordNodeFile(Desired content) {
-        // Only :revisions needs this copy, because the running configuration then comes from the cluster, not the file.
+        // If :revisions is off, no copy is needed: edits are detected by comparing with the running configuration.
         if (content.settings().revisions()) {
             write(nodeFile(file), List.of(ConfigText.compact(content)));
         }

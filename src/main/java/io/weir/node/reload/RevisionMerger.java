@@ -31,7 +31,7 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
 
     private static final int MAX_ATTEMPTS = 4;
 
-    /** An access list update is retried only if it fails this quickly, which suggests a race with another reload. */
+    /** An access list update that fails within this time probably collided with another reload, and is retried. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -90,8 +90,8 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long startNanos = System.nanoTime();
             try {
-                // First save the current access lists in a revision, so that a rollback can restore them. (Older Weir
-                // versions did not save them.) Then apply the new lists.
+                // Older Weir versions did not store access lists in their revisions. So store the current lists before
+                // changing them, or a rollback could not restore them.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

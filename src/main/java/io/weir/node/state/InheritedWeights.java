@@ -79,8 +79,8 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
     }
 
     /**
-     * Looks up the targets in the previous Weir version's Maglev tables. A target that has slots is marked as healthy.
-     * For a target that is missing for no known reason, returns a health check to run.
+     * Finds the targets that the previous Weir version left out of its Maglev tables for an unknown reason. Returns a
+     * health check for each, so that the caller can tell failed targets from drained ones.
      */
     private Map<ProxyTarget, Probe> targetsWithoutSlots(Function<String, List<IpAddress>> addresses) {
         Observed names = Observed.EMPTY.withNames(desired.proxies().stream()
@@ -101,6 +101,7 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
                 for (Endpoint endpoint : names.endpoints(target)) {
                     ProxyTarget key = new ProxyTarget(proxy.name(), endpoint);
                     if (withSlots.get().contains(endpoint)) {
+                        // The previous version was sending traffic to this target, so assume that it is healthy.
                         state.health().put(key, new HealthStatus(HealthTrack.Status.HEALTHY, "", now));
                     } else if (known.contains(endpoint) && !state.explainsExclusion(key)) {
                         probes.putIfAbsent(

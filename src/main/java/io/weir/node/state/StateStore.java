@@ -115,8 +115,8 @@ public final class StateStore implements AutoCloseable {
         engine.report(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.drainPeers()));
         if (!hadHealthFile) {
-            // Create the health file now. If it were missing, the next start could assume an upgrade from an old Weir
-            // version that did not write this file.
+            // Create the health file at once. Old Weir versions wrote no such file, so without it the next start could
+            // be mistaken for an upgrade.
             healthFile.write(state);
         }
     }
@@ -158,8 +158,8 @@ public final class StateStore implements AutoCloseable {
             observed = StoredState.healthPart(state);
             observedState = state;
         }
-        // Write the health file after the state file. After an upgrade, the old health file may hold the only copy of
-        // the drains. If we overwrote it first, a crash could lose them.
+        // Older Weir versions stored drains in the health file. Overwrite that file last, when the drains are already
+        // in the state file, so that a crash cannot lose them.
         healthFile.write(observed);
     }
 

@@ -101,9 +101,10 @@ public final class KeepalivedFile {
     public List<String> withoutRefresh() {
         String globalRefresh = value("", "vrrp_garp_master_refresh").orElse("0");
         return instances.entrySet().stream()
-                // Skip VIPs with a virtual MAC: switches learn that MAC from the VRRP advertisements. Exception: with
-                // vmac_xmit_base, the advertisements come from the real MAC, so gratuitous ARP is still needed.
+                // Gratuitous ARP tells the switches where a VIP's MAC is. A virtual MAC does not need that, because
+                // keepalived sends its regular VRRP advertisements from that MAC.
                 .filter(entry -> !hasVirtualMac(entry.getKey(), entry.getValue())
+                        // With vmac_xmit_base, advertisements use the real MAC, so the VIP needs gratuitous ARP.
                         || value(entry.getValue(), "vmac_xmit_base").isPresent())
                 .map(Map.Entry::getValue)
                 .distinct()

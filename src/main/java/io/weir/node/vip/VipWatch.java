@@ -165,11 +165,9 @@ public final class VipWatch implements AutoCloseable {
         }
     }
 
-    /**
-     * Detects a restart of keepalived: all VRRP instances were stopped, and now {@code instance} is running. In that
-     * case, forgets all other instances, because the new keepalived configuration may not have them.
-     */
+    /** Forgets stale VRRP instances when keepalived restarts, because its new configuration may not have them. */
     private void forgetOthersIfRestarted(String instance, Told reported) {
+        // keepalived has restarted if it reports a running instance after all instances had stopped.
         if (reported != Told.STOP && roles.values().stream().allMatch(VipRole.Stopped.class::isInstance)) {
             VipRole current = roles.get(instance);
             setRoles(current == null ? Map.of() : Map.of(instance, current));

@@ -54,7 +54,7 @@ class MonotonicCountsTest {
 
     /** Weir keeps the counters of a limited number of removed targets. The test exceeds that limit. */
     @Test
-    void counters_of_auto_discovered_targets_are_evicted_before_counters_of_configured_targets() {
+    void churn_in_service_discovery_does_not_evict_the_counters_of_configured_targets() {
         Map<Integer, long[]> rows = Map.of(1, row(5, 50));
         counts.updateAll(Map.of("web", rows, "discovered", rows), "web"::equals);
         counts.updateAll(Map.of("web", rows), _ -> false); // "web" was removed, but still has connections
@@ -79,6 +79,7 @@ class MonotonicCountsTest {
         counts.endScrape();
 
         assertThat(counts.update("web", rows, true)).containsExactly(5, 50);
+        // A removed counter that comes back is assumed to have restarted at 0, so its old total is added: 5 + 5.
         assertThat(counts.update("removed", rows, true)).containsExactly(10, 100);
     }
 

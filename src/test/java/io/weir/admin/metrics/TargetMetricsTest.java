@@ -180,7 +180,7 @@ class TargetMetricsTest extends MetricsFixture {
     }
 
     @Test
-    void the_source_port_limit_is_computed_per_ip_version() {
+    void only_ipv4_nat_addresses_count_towards_the_source_port_limit_of_an_ipv4_target() {
         snapshot = new Snapshots()
                 .proxy(1, "web", 1, TARGET_1)
                 .fullNat("10.0.0.81", "10.0.0.82", "fd00::81")

@@ -260,8 +260,8 @@ class EventsTest {
                 for (int i = 0; i < 20_000; i++) {
                     fixture.sourcedEvents.tell(new Sourced<>(openedEvent(), Optional.empty()));
                 }
-                // Read some data to unblock the server's write. Only then can the server notice that this client has
-                // missed events.
+                // The server notices a slow client only between writes, and its current write may be blocked on the
+                // full socket. Read some data, so that the write can finish.
                 reader.socket.getInputStream().skip(1 << 16);
             }
             assertThat(droppedStreams()).isEqualTo(1);

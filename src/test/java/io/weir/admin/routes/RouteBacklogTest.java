@@ -37,7 +37,7 @@ class RouteBacklogTest {
     }
 
     @Test
-    void a_single_batch_of_route_changes_may_exceed_the_backlog_limit() {
+    void the_event_backlog_keeps_an_oversized_batch_until_the_next_batch_arrives() {
         publishBatch(RouteBacklog.MAX_BACKLOG + 1, "a");
         backlog.collect();
         assertThat(backlog.hasLostEvents()).isFalse();

@@ -73,7 +73,7 @@ class ClusterCommandTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @CsvSource({"DEAD, 1, ; dead: lb-2", "LEFT, 0, ''"})
-    void the_sync_command_has_nothing_to_compare_if_no_peer_is_alive(
+    void the_cluster_sync_command_reports_that_no_peer_is_alive(
             ClusterNode.State state, int exitCode, String deadPeersSuffix) {
         // The command fails if the only peer is dead. It succeeds if that peer left cleanly.
         fixture.cluster.setStatus(FakeCluster.twoNodeStatus(state));

@@ -29,7 +29,7 @@ class ReplyRouteChecksTest {
         "192.0.2.254, 10.9.0.0/28, WARNING",
         "10.0.0.254, 192.0.2.80, PROBLEM"
     })
-    void bgp_must_announce_the_nat_source_addresses(String router, String exportedPrefix, Finding.Level level) {
+    void doctor_checks_that_bgp_announces_the_nat_prefix(String router, String exportedPrefix, Finding.Level level) {
         // Backends reply to the NAT source addresses in 10.9.0.0/28, so their router must learn that prefix.
         BgpStatus status = new BgpStatus(
                         List.of(),
