@@ -133,7 +133,7 @@ class MaintainerScriptsTest {
     }
 
     @Test
-    void postinst_detects_attached_bpf_programs_from_a_file_in_the_run_directory() throws Exception {
+    void postinst_detects_attached_bpf_programs_even_without_pinned_links() throws Exception {
         // postinst normally looks for pinned BPF links. But older Weir versions pinned no TC links before Linux 6.6.
         Path records = Files.createDirectories(root.resolve("run/weir/data-paths"));
         String name = root.resolve("sys/fs/bpf/weir").toString().substring(1).replace("/", "%2f");

@@ -1,8 +1,9 @@
 package io.weir.flow;
 
 /**
- * Estimates how much longer a peer's frame took to arrive than the fastest frame so far. The absolute transit time
- * cannot be measured, because the nodes' clocks differ. Tolerates a clock drift of 1 ms per 10 s.
+ * Estimates how much longer a peer's frame took to arrive than the fastest frame so far (the baseline). The absolute
+ * transit time is unknown, because the nodes' clocks differ. The baseline rises by 1 ms every 10 s, to allow for clock
+ * drift.
  */
 final class TransitDelay {
 

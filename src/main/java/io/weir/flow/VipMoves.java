@@ -16,8 +16,8 @@ import java.util.Set;
  * <li>The new master claims the flows of each VIP that it has gained.
  * <li>The old master sends TCP keepalives to clients and targets. Their replies reach the new master and trigger the
  *     normal takeover. This step works even if only a gateway address has moved.
- * <li>In a cloud, rerouting a VIP takes seconds, and the flows can fall back to the old master meanwhile. So after the
- *     rerouting ({@link #routed}), the new master claims the flows again and sends keepalives itself.
+ * <li>A cloud takes seconds to reroute a VIP. The replies may still reach the old master, which takes the flows back.
+ *     After the rerouting ({@link #routed}), the new master claims the flows again and sends its own keepalives.
  * </ol>
  */
 final class VipMoves {

@@ -107,7 +107,7 @@ public final class Rules {
         checkSniRoutes(proxy.sniRoutes(), previous.map(Proxy::sniRoutes).orElse(List.of()), vip);
     }
 
-    /** Reports port conflicts between proxies. Port 85 does not conflict with the range 80-90: the single port wins. */
+    /** Reports port conflicts between proxies. A single port may lie inside a port range, and takes precedence. */
     private void checkPorts(Listen listen, List<String> interfaces) {
         Set<Integer> reported = new HashSet<>();
         List<Place> places = listen.address().isPresent()

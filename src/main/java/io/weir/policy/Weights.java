@@ -124,8 +124,8 @@ public final class Weights {
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);
-            // If all targets have failed, fall back to the configured weights. A target with a half-open circuit
-            // breaker still counts as failed here. Otherwise that one target would get all the traffic.
+            // If no target is available, fall back to the configured weights. A target with a half-open circuit breaker
+            // does not count as available. Otherwise that one target would get all the traffic.
             exact[i] = anyAvailable ? share(candidate) : lastResortShare(candidate, rejects);
             if (!candidate.isSpare()) {
                 configured.accept(candidate.weightPerAddress());
@@ -152,7 +152,7 @@ public final class Weights {
         if (total >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {
             return Apportionment.of(parts, total);
         }
-        // Round each weight separately, so that equal weights look equal, even if the sum is then slightly off.
+        // In a small group, round each weight separately, so that equal weights look equal. The sum may be a bit off.
         double sum = Arrays.stream(parts).asDoubleStream().sum();
         return Arrays.stream(parts)
                 .map(part -> part == 0 ? 0 : (int) Math.max(1, Math.round(total * (part / sum))))

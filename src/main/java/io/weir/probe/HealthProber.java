@@ -280,8 +280,8 @@ public final class HealthProber implements AutoCloseable {
         long now = clock.getAsLong() / 1_000_000;
         switch (result) {
             case CheckResult.Passed _ -> {
-                // After an outage of this host's link, targets must recover quickly, because keepalived may return the
-                // VIPs within seconds. So a target that was merely unreachable needs only one passed check.
+                // If only this host's link was at fault, one passed check makes the target healthy. Recovery must be
+                // quick, because keepalived may move the VIPs back here within seconds.
                 boolean wasUnreachable = entry.track.status() == Status.UNHEALTHY && !entry.hasTargetFault;
                 entry.track = (wasUnreachable ? HealthTrack.of(entry.probe.check()) : entry.track).after(true, now);
                 entry.hasTargetFault &= entry.track.status() != Status.HEALTHY;

@@ -43,7 +43,7 @@ class ControlPartTest {
     }
 
     @Test
-    void a_benchmark_continues_if_the_commit_that_it_compares_against_fails() throws Exception {
+    void a_benchmark_against_an_unreleased_commit_continues_if_that_commit_fails() throws Exception {
         Row row = compareWith(REVISION, 2, 1, FAILS, 2);
 
         assertThat(row.values()).containsOnlyKeys("weir");

@@ -76,8 +76,8 @@ final class HookSchedule {
             long pause = nextPause();
             dueAt = now + (verifiesSoon ? FIRST_PAUSE_MS : pause);
         } else if (error.isPresent()) {
-            // The hook's 'status' command has failed, so run its 'take' command to route the addresses to this host. If
-            // 'take' has already claimed success, also report an error.
+            // The hook's 'status' command has failed, so run its 'take' command to route the addresses to this host.
+            // The failure is normal before 'take' has run. Report an error only if 'take' has already succeeded.
             if (takeAttempts > 0 && !hasTakeFailed) {
                 failure = Optional.of("'status' fails after a successful 'take' (" + error.get() + ")");
             }

@@ -126,7 +126,8 @@ final class SortedCursors implements AutoCloseable {
     }
 
     private static Cursor[] sort(List<Cursor> batch) {
-        // Longs sort faster than objects. So presort one long per cursor: the start of its sort key, plus its index.
+        // Longs sort faster than objects, so first sort the cursors roughly as longs. Each long holds the leading bits
+        // of a cursor's key, followed by the cursor's index.
         long[] order = new long[batch.size()];
         for (int i = 0; i < order.length; i++) {
             order[i] = prefix(batch.get(i).client()) * RUN_SIZE + i;

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a starting node unready until it has received its peers' state. The node gives up waiting if nothing arrives
- * for {@link #STALL_TIMEOUT}. But a node whose name is already in use in the cluster keeps waiting.
+ * Delays a starting node's readiness until it has received its peers' state. The node stops waiting if nothing arrives
+ * for {@link #STALL_TIMEOUT}. The timeout does not apply while a duplicate name keeps the node out of the cluster.
  */
 public final class InitialSync {
 

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves the allow and deny lists for the next start. This file is a fallback: with {@code :revisions true}, the lists
- * are part of the saved cluster configuration, unless an older Weir version saved it.
+ * Saves the allow and deny lists for the next start. Normally the saved cluster configuration contains the lists. This
+ * file is needed only if {@code :revisions} is off, or if an older Weir version saved the configuration.
  */
 public record StoredClientLists(Path file) {
 

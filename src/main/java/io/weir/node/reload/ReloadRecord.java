@@ -83,7 +83,7 @@ public final class ReloadRecord {
 
     /** Saves a copy of the configuration file, to detect later edits. */
     public void recordNodeFile(Desired content) {
-        // If :revisions is off, no copy is needed: edits are detected by comparing with the running configuration.
+        // With :revisions, the running configuration comes from the cluster, so it does not show what the file said.
         if (content.settings().revisions()) {
             write(nodeFile(file), List.of(ConfigText.compact(content)));
         }

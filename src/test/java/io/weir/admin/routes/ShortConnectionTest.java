@@ -50,8 +50,8 @@ class ShortConnectionTest {
     @Test
     void the_compact_connection_list_survives_a_round_trip_for_every_combination_of_fields() throws IOException {
         // Each number is a bit mask that selects the fields of one connection.
-        // Descending order puts a row without a field right after a row with that field. This catches a decoder that
-        // wrongly carries values over from the previous row.
+        // Count down, so that each row omits a field that the previous row has. This catches a decoder that wrongly
+        // carries values over from the previous row.
         List<Integer> combinations =
                 IntStream.range(0, 8 << SHARED_FIELD_COUNT).boxed().toList().reversed();
         Page page = Page.of(
