@@ -30,7 +30,7 @@ class AliasesTest {
     }
 
     @Test
-    void a_node_can_learn_that_a_vip_is_an_alias_of_its_own_address() {
+    void a_vip_can_resolve_to_this_node_itself() {
         aliases.learn(VIP, SELF, 0);
         assertThat(aliases.resolve(VIP, 1)).isEqualTo(SELF);
         assertThat(aliases.resolvesToMember(VIP, 1)).isTrue();

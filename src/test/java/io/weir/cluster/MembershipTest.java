@@ -246,8 +246,8 @@ class MembershipTest {
             Await.until("both nodes have joined", () -> cluster.hasConverged(1, 2));
             Membership duplicate =
                     cluster.start(3, LoopbackCluster.name(1), LoopbackCluster.KEYS, LoopbackCluster.FAST_DETECTION);
-            // If two nodes have the same name, the one that started later leaves the cluster. Here the start times are
-            // too close to compare, so the nodes break the tie with random ids. Either node may therefore leave.
+            // Either node may be the one that leaves. Normally the newer node leaves, but these two started almost
+            // together, so their random ids decide.
             Await.until(
                     "one node detects the duplicate name",
                     () -> duplicate.olderDuplicate().isPresent()

@@ -65,7 +65,7 @@ class RosterTest {
     }
 
     @Test
-    void connecting_to_an_existing_member_through_a_vip_is_refused() {
+    void a_link_to_a_known_member_must_use_its_advertised_address_instead_of_a_vip() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.checkDialed(vip, LB2, ADDRESS)).isEqualTo(DialResult.WANTED);
         peers.added(LB2, BOOT_ID, ADDRESS, 0);

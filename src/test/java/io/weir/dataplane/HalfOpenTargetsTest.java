@@ -122,8 +122,11 @@ class HalfOpenTargetsTest {
     }
 
     private void assertSlowScansAreThrottled() {
-        // After a flow table scan, Weir pauses for ten times the scan's duration. With these fake clock readings, the
-        // first scan runs from 0 s to 2 s. So the next scan is allowed at 22 s, but not at 21 s.
+        // After scanning the flow table, Weir must pause for ten times the scan's duration. The four calls of count():
+        // 1. At 0 s: scans for 2 s and finds no flow of this proxy. The pause lasts until 22 s.
+        // 2. At 2 s: returns the cached result, 0.
+        // 3. At 21 s: may not scan yet, so returns the target's total over all proxies, 1.
+        // 4. At 22 s: scans again, and returns 0.
         Iterator<Long> seconds = List.of(0L, 0L, 2L, 2L, 21L, 22L, 24L).iterator();
         HalfOpenTargets slow = halfOpenTargets(() -> 0, () -> seconds.next() * 1_000_000_000L);
         assertThat(LongStream.generate(() -> slow.count(4, 7)).limit(4)).containsExactly(0L, 0L, 1L, 0L);

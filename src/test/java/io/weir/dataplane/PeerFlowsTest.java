@@ -169,8 +169,8 @@ class PeerFlowsTest extends PeerFlowsFixture {
             KernelReplicaTable replicas = dataplane.replicas(() -> PROXIES);
             assertThat(dataplane.flowsOn(1)).isZero();
             replicas.put(PEER, List.of(flow(0), flow(2)));
-            // Until Weir has scanned the replicated flows, it assumes that every target is in use. That includes target
-            // 2, which has no flows.
+            // Target 2 has no flows. But to be safe, Weir reports every target as in use until it has scanned the
+            // replicated flows.
             assertThat(dataplane.flowsOn(2)).isPositive();
             Await.until("target 2 is reported as unused", () -> dataplane.flowsOn(2) == 0);
             assertThat(dataplane.flowsOn(1)).isPositive();

@@ -20,8 +20,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests TCP handshakes during a resize of the flow table. The client sends its SYN before Weir starts to copy the
- * flows. The handshake completes between the two passes of the copy.
+ * Tests a TCP handshake that overlaps a resize of the flow table:
+ *
+ * <ol>
+ *   <li>The client sends its SYN.
+ *   <li>Weir copies the flows to the new table.
+ *   <li>The handshake completes.
+ *   <li>Weir copies the flows that the first copy missed.
+ * </ol>
  */
 @LabTest
 class TableCopyHandshakeTest extends TakeoverFixture {
@@ -74,9 +80,10 @@ class TableCopyHandshakeTest extends TakeoverFixture {
                 client.configureBlocking(true);
                 client.finishConnect();
             } else if (step == Step.EXPIRY) {
-                // The new BPF programs do not know this flow yet, so they drop the client's data. The target's FIN must
-                // not acknowledge that data, or the client would never retransmit it.
+                // This data is dropped, because its flow has not reached the new flow table yet.
                 client.socket().getOutputStream().write(DATA);
+                // The target sends a FIN. If the FIN reached the client with an ACK for the dropped data, the client
+                // would never retransmit that data.
                 accepted.shutdownOutput();
             }
         } catch (Exception e) {

@@ -26,8 +26,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests traffic during a resize of the flow table. A resize copies the flows, switches to new BPF programs, and then
- * copies the flows that began in the meantime. The new programs do not know those flows until that second pass.
+ * Tests connections that open while the flow table is being resized:
+ *
+ * <ol>
+ *   <li>Weir copies the existing flows to the new table.
+ *   <li>A connection opens. Its flow is stored only in the old table.
+ *   <li>Weir switches to new BPF programs, which use the new table. They cannot find that flow yet.
+ *   <li>Weir copies the missing flow in a second pass.
+ * </ol>
  */
 @LabTest
 class TableCopyTrafficTest extends TakeoverFixture {

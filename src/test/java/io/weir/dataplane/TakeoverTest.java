@@ -112,8 +112,8 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * This test counts flow events, so it needs an empty event buffer. {@code Change.ABI} must therefore run first: an
-     * ABI change creates a new buffer, which discards the events of the previous test.
+     * The case {@code Change.ABI} must run first, so that flow events left by the previous test are not counted. Only
+     * that case starts with a new, empty ring buffer for events.
      */
     @ParameterizedTest(name = "another {0}")
     @EnumSource(Change.class)

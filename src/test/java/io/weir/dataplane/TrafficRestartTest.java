@@ -37,8 +37,9 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Connection connection = lab.new Connection(server, TrafficLab.VIP)) {
             try (first) {
-                // Force the restart to rebuild the Bloom filter of VIPs. Weir rebuilds only a filter that matches
-                // every address, so briefly add a wildcard listener.
+                // The data path recognizes VIPs with a Bloom filter, and a rebuild of that filter could lose our VIP.
+                // Provoke a rebuild: a wildcard listener leaves the filter matching every address, and Weir rebuilds
+                // such a filter at the next start.
                 first.apply(new Write.PutService(wildcardKey, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(wildcardKey));
                 first.apply(new Write.RemoveService(

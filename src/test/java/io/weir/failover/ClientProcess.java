@@ -124,12 +124,7 @@ public final class ClientProcess {
         }
     }
 
-    /**
-     * Opens the connections that are due.
-     *
-     * <p>Java frees a closed socket's file descriptor only in the next {@code select()}. To avoid running out of
-     * descriptors, new short-lived connections are delayed by one tick, until that call has run.
-     */
+    /** Opens the connections that are due. */
     private void openDue(long lastTick, long now) {
         for (int i = 0; i < HANDSHAKE_BATCH && !vacantSlots.isEmpty(); i++) {
             int slot = vacantSlots.pop();
@@ -140,6 +135,8 @@ public final class ClientProcess {
                 longLived.add(connection);
             }
         }
+        // Open short-lived connections one tick late, to avoid running out of file descriptors. Java frees the
+        // descriptors of closed sockets only in select(), and the delay lets select() run first.
         while (perSecond > 0 && nextOpenNanos <= lastTick) {
             nextOpenNanos += TimeUnit.SECONDS.toNanos(1) / perSecond;
             CheckedConnection connection = connect(Kind.YOUNG, now);

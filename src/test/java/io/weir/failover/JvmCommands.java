@@ -12,7 +12,10 @@ import java.util.List;
  */
 final class JvmCommands {
 
-    /** Runs a command at high priority. With autogroup scheduling, {@code nice} alone is not enough; see sched(7). */
+    /**
+     * A shell wrapper that raises the CPU priority of a command's whole session. With autogroup scheduling,
+     * {@code nice} only ranks processes within one session; see sched(7).
+     */
     private static final String RAISE_AUTOGROUP_PRIORITY =
             "if [ -e /proc/self/autogroup ]; then echo -10 >/proc/self/autogroup; fi; exec \"$@\"";
 

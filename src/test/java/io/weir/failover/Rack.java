@@ -190,8 +190,8 @@ public final class Rack implements AutoCloseable {
         createHost(ROUTER, 1);
         connectToSwitch(ROUTER, "eth0", "front", "router-0", 0);
         connectToSwitch(ROUTER, "eth1", "back", "router-1", 0);
-        // Make ECMP hash the 5-tuple (policy 3), so that a connection stays on one node. On a veth, the usual policy 1
-        // reuses the sending socket's hash, which changes at each TCP timeout.
+        // Keep each connection on one node, by making ECMP hash the 5-tuple (policy 3). The usual policy 1 would move
+        // connections: on a veth it takes the hash from the sending socket, and TCP changes that hash at each timeout.
         in(
                 ROUTER,
                 "sysctl -qw net.ipv4.fib_multipath_hash_policy=3 net.ipv4.fib_multipath_hash_fields=0x37"

@@ -78,13 +78,14 @@ class VipMoveDiagnosisTest {
     }
 
     @Test
-    void the_whole_machine_is_stalled_only_while_all_cpus_are_stalled_at_once() {
+    void a_machine_wide_stall_is_measured_as_the_overlap_of_the_per_cpu_stalls() {
         SchedulingDelays delays = new SchedulingDelays(2);
         delays.add(0, delay(0, 100));
         delays.add(1, delay(70, 150));
         delays.add(1, delay(400, 900));
 
         assertThat(delays.longest()).isEqualTo(Duration.ofMillis(500));
+        // Both CPUs were stalled from 70 ms to 100 ms.
         assertThat(delays.longestGlobalStall()).isEqualTo(Duration.ofMillis(30));
     }
 

@@ -144,7 +144,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void replication_skips_flows_whose_nat_address_cannot_fail_over() {
+    void a_flow_is_not_replicated_if_its_nat_source_address_cannot_move_to_the_peer() {
         LockstepCluster.Node owner = nodes.add("lb-1");
         LockstepCluster.Node peer = nodes.add("lb-2");
         open(owner, translated(TO_V4, "10.1.0.254", true));

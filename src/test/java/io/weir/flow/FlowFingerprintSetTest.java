@@ -66,7 +66,7 @@ class FlowFingerprintSetTest {
     }
 
     @Test
-    void a_flow_stays_flagged_until_it_is_replaced_or_removed() {
+    void replacing_or_removing_a_flow_clears_its_unknown_target_flag() {
         Seed.runCases(20, random -> {
             FlowFingerprintSet flows = new FlowFingerprintSet(SECRET);
             Set<Long> flagged = new HashSet<>();
@@ -227,11 +227,13 @@ class FlowFingerprintSetTest {
                 .filter(flow -> FlowFingerprint.bucket(FlowFingerprint.of(flow, SECRET)) == 7)
                 .limit(128)
                 .toList();
+        // A digest XORs the fingerprints of its flows. If a set of fingerprints XORs to zero, its two halves therefore
+        // have equal digests. Gaussian elimination finds such a set.
         long[] sums = new long[Long.SIZE];
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
-            // Use Gaussian elimination to find a subset of flows whose fingerprints XOR to zero. The subset needs an
-            // even size, to be split in half. "| 1" ensures that: an odd number of 1 bits cannot XOR to zero.
+            // Force a result that splits into equal halves. With bit 0 set in every value, only an even number of
+            // values can XOR to zero.
             long sum = FlowFingerprint.of(bucket.get(i), SECRET) | 1;
             BitSet subset = new BitSet();
             subset.set(i);

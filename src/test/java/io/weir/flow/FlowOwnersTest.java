@@ -36,8 +36,9 @@ class FlowOwnersTest {
         assertThat(nodes.status(node2).peers().get(node1.id).told()).isFalse();
     }
 
+    /** Both node1 and node3 own flow 7. When node1 turns replication off, node2 must keep its copy of that flow. */
     @Test
-    void a_flow_with_two_owners_stays_replicated_if_one_owner_disables_replication() {
+    void a_peer_keeps_its_replica_while_any_owner_of_the_flow_still_replicates() {
         LockstepCluster.Node node3 = nodes.add("lb-3");
         nodes.openAndReplicate(node1, 100);
         for (int second = 0; second < 3; second++) {
@@ -173,12 +174,13 @@ class FlowOwnersTest {
     @Test
     void a_surviving_node_eventually_takes_over_the_unclaimed_flows_of_a_dead_node() {
         nodes.openAndReplicate(node1, 100);
-        // Survivors divide the flows of a dead node among themselves. Tell node2 about a second survivor, lb-3, which
-        // does not exist. Nobody claims lb-3's half of the flows, so node2 must eventually take that half too.
+        // Surviving nodes divide the flows of a dead node among themselves. Invent a second survivor, lb-3, so that
+        // node2 takes only about half of the flows.
         nodes.kill(node1, Set.of(node2.id, new NodeId("lb-3")));
         nodes.run(Duration.ofSeconds(1));
         assertThat(node2.tables.own).hasSizeBetween(20, 80);
 
+        // lb-3 does not exist and never claims its half, so node2 must take those flows too.
         nodes.run(Duration.ofSeconds(60));
         assertThat(node2.tables.own).hasSize(100);
         assertThat(node2.tables.replicas).isEmpty();

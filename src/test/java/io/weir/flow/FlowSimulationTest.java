@@ -51,10 +51,6 @@ class FlowSimulationTest {
         Seed.runCases(CASES, FlowSimulationTest::departure);
     }
 
-    /**
-     * Runs the simulation twice with each seed, and compares the next random number of the two runs. If the runs had
-     * diverged, these numbers would almost certainly differ.
-     */
     @Test
     void the_same_seed_gives_the_same_simulation() {
         long firstSeed = Seed.pick();
@@ -63,6 +59,8 @@ class FlowSimulationTest {
             Random secondRun = Seed.random(seed);
             randomFaults(firstRun);
             randomFaults(secondRun);
+            // Identical runs consume equally many random numbers, so both generators must end in the same state. Runs
+            // that diverged would almost certainly fail this check.
             assertThat(secondRun.nextLong()).as(Seed.replayHint(seed)).isEqualTo(firstRun.nextLong());
         }
     }

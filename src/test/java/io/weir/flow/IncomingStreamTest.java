@@ -83,10 +83,10 @@ class IncomingStreamTest {
         stream.compareNow();
         assertThat(stream.isInSync()).isTrue();
         assertThat(replies).isEmpty();
-        // Simulate a peer that has enabled replication, but whose first frames were lost. This node must request a
-        // restart of the stream, and must still count the peer as in sync.
+        // The peer now turns replication on, but its first frames are lost. The peer still counts as in sync.
         receive(new FlowFrame.Changes(nextHeader(), List.of()));
         assertThat(stream.isInSync()).isTrue();
+        // To recover the lost frames, this node asks the peer to start again.
         assertThat(replies).singleElement().isInstanceOf(FlowFrame.RestartRequest.class);
 
         stream.onPeerDead();

@@ -56,8 +56,9 @@ class PortReuseTest {
         assertTarget(node3, SECOND_TARGET);
     }
 
+    /** Two nodes each own a flow with the same 5-tuple. Their peer, node1, can store only one of the two. */
     @Test
-    void closing_a_flow_restores_the_replica_of_an_older_flow_with_the_same_5_tuple() {
+    void a_peer_falls_back_to_the_older_flow_when_the_newer_flow_closes() {
         LockstepCluster.Node node2 = openTwiceWithSameTuple();
         node2.close(1);
         nodes.start(node2, true);

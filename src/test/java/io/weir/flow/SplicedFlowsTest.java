@@ -61,8 +61,9 @@ class SplicedFlowsTest {
         assertHasSplicedFlow(node2, 49, 49);
     }
 
+    /** One client port carries a plain flow, then an SNI-routed flow, and then a plain flow again. */
     @Test
-    void an_older_peer_stays_in_sync_when_sni_and_plain_flows_reuse_a_client_port() {
+    void a_peer_without_sni_support_stays_in_sync_when_a_client_port_is_reused() {
         node1.open(1);
         nodes.run(SETTLE_TIME);
         node1.tables.own.clear();
@@ -88,10 +89,10 @@ class SplicedFlowsTest {
     void a_replicated_sni_flow_with_a_wrong_tcp_sequence_offset_is_repaired() {
         node1.openSpliced(1, 7);
         nodes.run(SETTLE_TIME);
+        // Change the sequence offset from 7 to 8. Discard the flow event, so that node2 keeps the outdated offset.
         node1.tables.onEvent((_, _) -> {});
         node1.openSpliced(1, 8);
-        // Flow events are disabled, so replication has missed that the sequence offset changed from 7 to 8. Make node1
-        // rescan its flow table, by reconnecting it to a peer.
+        // Reconnecting to a peer makes node1 rescan its flow table and notice the new offset.
         nodes.relink(node1, olderNode);
         nodes.run(LockstepCluster.DIGEST_INTERVAL.multipliedBy(2));
         assertHasSplicedFlow(node2, 1, 8);

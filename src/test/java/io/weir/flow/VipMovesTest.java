@@ -69,18 +69,18 @@ class VipMovesTest {
         setAddresses(master);
         setAddresses(backup, VIP);
         nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));
-        // The VIP has moved, but the cloud still delivers packets to the old master. So the old master takes both flows
-        // back: flow 0 at once, and flow 1 after 4 s.
-        //
-        // The new master (the variable "backup") releases a flow only if the flow has been idle there for 2 s. It
-        // therefore releases flow 1, while flow 0 ends up with two owners.
+        // 1. The new master (the variable "backup") has just taken over both flows. But the cloud still delivers
+        //    packets to the old master, and each packet makes the old master an owner of its flow again.
         master.receivePacket(0);
         nodes.run(Duration.ofSeconds(4));
         master.receivePacket(1);
         nodes.run(Duration.ofSeconds(10));
+        // 2. The new master gives a flow back only after 2 s of idle time. Flow 1 had been idle that long when its
+        //    packet arrived. Flow 0 had not, so both nodes now own flow 0.
         assertThat(master.tables.own).containsOnlyKeys(LockstepCluster.key(0), LockstepCluster.key(1));
         assertThat(backup.tables.own).containsOnlyKeys(LockstepCluster.key(0));
 
+        // 3. The cloud finally routes the VIP to the new master, which must become the only owner of both flows.
         int probesBefore = backup.tables.probeRequests;
         backup.exchange.vipMoves.routed(Set.of(VIP), nodes.now());
         nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));

@@ -130,8 +130,9 @@ abstract class BgpNodeFailureCases extends BgpFixture {
     }
 
     /**
-     * Drains one server, so that its connections break if their flow table entries are lost. Otherwise, the hash would
-     * pick the same server again, and the test would not notice the loss.
+     * Drains one server, so that the test notices lost flow table entries. Normally such a loss is invisible, because
+     * hashing sends the connection to the same server again. A drained server is not chosen again, so its connections
+     * break.
      */
     private static void drain(RoutedCluster cluster, Place node) {
         Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")

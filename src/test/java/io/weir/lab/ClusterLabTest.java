@@ -246,8 +246,8 @@ class ClusterLabTest {
     private static boolean haveBothConnections() {
         JsonNode first = get(1, "cluster/sync");
         JsonNode second = get(2, "cluster/sync");
-        // Add up both nodes' counts, because a connection can change owner at any time. Even a reply to a keepalive
-        // probe makes the receiving node the owner.
+        // Check the total, because a replica can move between the nodes at any time. The node that receives a packet,
+        // even a keepalive reply, becomes the connection's owner. The other node then holds the replica.
         return first.path("in-sync").asBoolean()
                 && second.path("in-sync").asBoolean()
                 && first.at("/peers/lb-2/shadows").asLong() >= 1

@@ -33,8 +33,8 @@ class ConsulTest {
     private static final int INSTANCES = 120;
 
     /**
-     * The number of round robin cycles to measure. One is not enough to detect an extra instance: if the test expects A
-     * and B, but Weir also uses C, the first two connections could still go to A and B.
+     * The number of round robin cycles to measure. The second cycle reveals instances that Weir should not be using.
+     * For example, the test expects "A B A B", but gets "A B C A".
      */
     private static final int CYCLES = 2;
 
@@ -103,13 +103,13 @@ class ConsulTest {
     }
 
     /**
-     * Consul returns only three instances over UDP. With "enable_truncate", it sets the TC flag, so Weir retries over
-     * TCP.
+     * Consul's DNS answer over UDP lists only three instances. The option "enable_truncate" makes Consul mark that
+     * answer as truncated. Weir must then repeat the query over TCP to get the full list.
      */
     @Test
     void weir_finds_all_instances_if_consul_marks_its_udp_answer_as_truncated() {
         Consul consul = Consul.start(balancer, 8600, "enable_truncate = true");
-        // The TC flag must come from Consul. Consul's UDP answer is below 512 bytes, so dnsmasq does not set the flag.
+        // dnsmasq only relays Consul's answer. The answer fits into 512 bytes, so dnsmasq never truncates it.
         Dnsmasq.start(balancer, "--server=/consul/127.0.0.1#8600", "--edns-packet-max=512");
         addInstances(consul, 0, 5);
         startNode();

@@ -160,8 +160,9 @@ abstract class CrossFamilyCases {
                 int clientMtu = office.client.pathMtu(vip);
                 int serverMtu =
                         office.far.pathMtu(OfficeNetwork.BALANCER.swapped().sameFamilyAs(vip));
-                // The router's MTU is 1400, and an IPv6 header is 20 bytes longer than an IPv4 header. So the IPv6 end
-                // must learn a path MTU of 1420, and the IPv4 end 1380.
+                // A packet must still fit the router's MTU of 1400 after Weir has translated it:
+                // - An IPv6 packet shrinks by 20 bytes, so the IPv6 end learns a path MTU of 1420.
+                // - An IPv4 packet grows by 20 bytes, so the IPv4 end learns 1380.
                 assertThat(List.of(clientMtu, serverMtu))
                         .isEqualTo(vip.contains(":") ? List.of(1420, 1380) : List.of(1380, 1420));
                 Measurements.report(

@@ -155,8 +155,8 @@ class DoctorSourceAddressTest {
     @Test
     void doctor_ignores_a_missing_or_corrupt_file_of_routed_source_addresses() throws IOException {
         reject("ip saddr " + SOURCE);
-        // Set :address-hook for "weir doctor", but not for the running node. With that setting, the node would
-        // overwrite this test's file of routed addresses.
+        // Give :address-hook only to "weir doctor", to make it read the file of routed addresses. A running node with
+        // that setting would write the file too, and destroy this test's data.
         String proxy = proxy("web", ":port 80", SOURCE);
         configure(proxy, "");
         desired = ConfigFile.parse(

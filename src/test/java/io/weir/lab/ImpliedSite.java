@@ -147,8 +147,8 @@ final class ImpliedSite implements AutoCloseable {
     }
 
     Program startOriginal(Path file, Dialect dialect) throws IOException {
-        // Deliver all packets from the servers locally. A transparent proxy needs this, because the servers address
-        // their replies to the clients.
+        // A transparent proxy connects from the client's address, so the servers reply to that address. Make the kernel
+        // deliver those replies to the proxy, instead of routing them to the client.
         balancer.run("""
                 ip rule add iif servers table 100; ip route add local default dev lo table 100
                 ip -6 rule add iif servers table 100; ip -6 route add local default dev lo table 100""");

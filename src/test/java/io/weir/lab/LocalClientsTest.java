@@ -40,8 +40,8 @@ class LocalClientsTest {
     private static DetachCheck detachCheck;
 
     /**
-     * The source port for the next UDP client. Ports are never reused, because Weir refuses a second flow from the same
-     * client port to the same target, even through another listener.
+     * The source port for the next UDP client. Each client needs a fresh port: a target cannot tell two flows from one
+     * port apart, even if they use different listeners. Weir would refuse the second flow.
      */
     private static int nextUdpPort = 40_000;
 
@@ -224,8 +224,8 @@ class LocalClientsTest {
     }
 
     /**
-     * With 10.78.0.1/24 on lo, Linux also accepts connections to the unassigned address 10.78.0.2. Weir must not
-     * balance those connections.
+     * On lo, Linux treats an address's whole subnet as local: assigning 10.78.0.1/24 also makes 10.78.0.2 reachable.
+     * Weir must leave connections to 10.78.0.2 alone.
      */
     @Test
     @Order(12)

@@ -58,8 +58,8 @@ abstract class ManualFirewallCases {
     }
 
     /**
-     * Weir forwards small packets itself, bypassing the firewall. So the test uses payloads that exceed the MTU of the
-     * backend link, which makes Weir hand the packets to the kernel.
+     * Uses large payloads, so that the firewall sees the traffic. Weir normally forwards packets in BPF, bypassing the
+     * firewall. But packets that exceed the backend link's MTU go through the kernel and its firewall rules.
      */
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "TC"})

@@ -215,8 +215,10 @@ final class MockServer implements AutoCloseable {
     }
 
     /**
-     * Builds one reply for each "expect" step of a health check, and skips the steps that only send. Waiting for the
-     * data of such a step could hang the server, because one read() may return the data of two steps.
+     * Builds one reply for each "expect" step of a health check.
+     *
+     * <p>The server must not wait for steps that only send. TCP may merge the data of two steps into one read(), and a
+     * second read() would then hang.
      */
     private static Stream<Reply> stepReplies(HealthCheck check) {
         return check.options().steps().stream()

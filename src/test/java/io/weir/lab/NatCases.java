@@ -156,8 +156,8 @@ abstract class NatCases {
     })
     void a_wildcard_listener_serves_all_addresses_except_the_vips_of_other_listeners(
             String address, int port, String server) {
-        // Give each test case its own client ports, because the UDP flows of earlier cases still exist. Weir refuses a
-        // second flow from the same client port to the same target, even through another listener address.
+        // Use fresh client ports, because the UDP flows of earlier test cases still exist. A target cannot tell two
+        // flows from one client port apart, even if they use different listeners. Weir would refuse the second flow.
         site.client().setEphemeralPorts(nextClientPort, PORTS_PER_CASE);
         nextClientPort += PORTS_PER_CASE;
         try {

@@ -33,8 +33,10 @@ class PairStateTest {
     private static final int MAX_CONNECTIONS = 6;
 
     /**
-     * A dummy target that no test connects to. It must not share a port with a real server. The data path recognizes
-     * replies by their port, so a shared port could hide a bug that leaves the real server out of the BPF maps.
+     * A dummy target that no test connects to. Its port must differ from the ports of the real servers.
+     *
+     * <p>Weir must register each target's port in the BPF maps, or replies from that port are not recognized. If Weir
+     * failed to register a real server's port, a dummy with the same port would hide the bug.
      */
     private static final String PLACEHOLDER_TARGET = "192.0.2.99:7099";
 

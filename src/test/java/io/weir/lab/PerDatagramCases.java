@@ -54,8 +54,8 @@ abstract class PerDatagramCases {
 
         /** Returns the VIP for this forwarding mode. Direct server return cannot share a VIP with full NAT. */
         DualStack vip() {
-            // In full NAT, the servers send their replies to the VIP. In DSR, they have the VIP as a local address. So
-            // if both modes shared a VIP, full NAT replies would never leave the servers.
+            // DSR requires each server to have the VIP as a local address. Full NAT replies are addressed to the VIP,
+            // so with a shared VIP a server would deliver those replies to itself.
             return this == DIRECT_RETURN ? OfficeNetwork.SPARE : OfficeNetwork.VIP;
         }
 

@@ -22,8 +22,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Opens many short connections, so that Weir reuses NAT ports while the server still has them in TIME-WAIT. The server
- * may reject the new SYN as an old duplicate. To provoke this, some clients use TCP timestamps and others do not.
+ * Tests that a server accepts new connections from reused NAT ports. Opens connections so fast that Weir reuses a port
+ * while the server still has the previous connection in TIME-WAIT.
+ *
+ * <p>In TIME-WAIT, a server accepts a SYN only if its sequence number or TCP timestamp looks newer than before. To make
+ * that harder, the test mixes clients with and without TCP timestamps.
  */
 final class PortChurn {
 

@@ -122,8 +122,8 @@ class ResetBothEndsTest {
     }
 
     /**
-     * Weir sends keepalive probes to client and server, to learn the sequence numbers for its RSTs. It must reset both
-     * ends, even if only {@code respondingEnd} answers.
+     * An RST is accepted only with the right sequence number. Weir learns the numbers by sending keepalive probes to
+     * client and server. Here only {@code respondingEnd} answers, which must be enough to reset both ends.
      */
     @ParameterizedTest
     @CsvSource({"generic, client", "tc, server"})

@@ -122,14 +122,14 @@ class RevisionsTest {
     @Test
     @Order(4)
     void a_host_holds_a_newly_configured_VIP_only_while_it_is_the_VRRP_master() {
-        // Add the VIP 192.0.2.81 to the configuration. The script "weir-vips" must assign it to the VRRP master. The
-        // script treats a host as the master if the host has the address 192.0.2.80.
         assertThat(apply(
                         PROXIES.replace("21:80", "22:80")
                                 .replace(
                                         ":port 80", ":port 80 :addresses [\"192.0.2.1\" \"192.0.2.2\" \"192.0.2.81\"]"),
                         ""))
                 .contains("active on 2 nodes");
+        // The script "weir-vips" assigns the configured VIPs to the VRRP master. Its last argument is an address that
+        // only the master has, so the test changes the host's role by adding or deleting that address.
         String syncVipsCommand = "bash " + Path.of("cluster-config/weir-vips").toAbsolutePath() + " " + lab.pins("lb2")
                 + " 192.0.2.80; ip -brief address";
         try {

@@ -107,10 +107,10 @@ abstract class ScrapeCases {
         for (int server = 1; server <= 2; server++) {
             assertThat(newConnections(after, server))
                     .isEqualTo((double) replies.getOrDefault(Site.serverName(server), 0));
-            // Check lower bounds only. Each client sends at least 4 packets: SYN, ACK, the request, and FIN or RST.
-            // Each client receives more than 40 bytes, the minimum size of the IP and TCP headers.
+            // Each client sends at least 4 packets: SYN, ACK, the request, and FIN or RST.
             assertThat(after.value("lb_packets_total", directionLabels(server, "forward")))
                     .isGreaterThanOrEqualTo(4 * newConnections(after, server));
+            // Each client receives more than 40 bytes, the minimum size of the IP and TCP headers.
             assertThat(after.value("lb_bytes_total", directionLabels(server, "reverse")))
                     .isGreaterThan(40 * newConnections(after, server));
             assertThat(after.value("lb_backend_health", targetLabels("web", server)))

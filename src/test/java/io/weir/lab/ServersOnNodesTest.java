@@ -41,10 +41,13 @@ class ServersOnNodesTest {
     private static final Service DSR = new Service(DSR_VIP, 84, 84, ":mode :dsr");
 
     /**
-     * A service that translates between IPv4 and IPv6. Each node uses its own address for source NAT.
+     * A service that translates between IPv4 and IPv6. It tests that a node accepts packets from its own address:
      *
-     * <p>A connection that fails over from node A to node B keeps A's source address. If its server runs on A, then A
-     * must accept packets that arrive from B with A's address as their source.
+     * <ol>
+     *   <li>Node A forwards a connection to a server on A, with A's address as the NAT source.
+     *   <li>Node B takes over the connection, and keeps that NAT source.
+     *   <li>B forwards packets to A. They look spoofed because they have A's source address, but A must accept them.
+     * </ol>
      */
     private static final Service CROSS_FAMILY =
             new Service(VIP, 85, 9085, ":mode :full-nat :cross-family true :source-addresses [\"OWN\"]");

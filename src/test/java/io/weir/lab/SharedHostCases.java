@@ -104,8 +104,8 @@ abstract class SharedHostCases {
         site.balancer().ip("link set front name away");
         Await.until(
                 "front is released in " + mode, () -> weir.attachMode("front").isEmpty());
-        // Wait for the Weir process to notice each rename, because attachMode() shows only the kernel's state. A reload
-        // does not change the attach mode while Weir considers the interface renamed.
+        // Wait until the Weir process has seen both renames; attachMode() shows only the kernel's view. While Weir
+        // still thinks that the interface is renamed, a later reload would fail to switch its attach mode.
         Await.until("the node has seen the rename", this::reportsRenamedInterface);
         site.balancer().ip("link set away name front");
         Await.until("the node has seen the restored name", () -> !reportsRenamedInterface());

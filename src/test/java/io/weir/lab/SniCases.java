@@ -209,8 +209,9 @@ abstract class SniCases {
         List<Host> hosts = List.of(sni.client, sni.server);
         Path defaults =
                 sni.site.lab().write("sysctl.conf", sni.client.run("sysctl net.ipv4.tcp_dsack net.ipv4.tcp_rmem"));
-        // The test fails if the server receives an invalid SACK block. To ensure that only Weir can cause one, turn off
-        // D-SACK on the client. Also enlarge the client's receive buffer, so that it never drops SACKed data.
+        // This test checks that Weir never corrupts a SACK block, so rule out other causes of invalid blocks:
+        // - Reports of duplicate segments (D-SACK): turn them off.
+        // - A client that drops data after SACKing it: give the client a large receive buffer.
         sni.client.run("sysctl -qw net.ipv4.tcp_dsack=0 net.ipv4.tcp_rmem='4096 33554432 33554432'");
         long outOfOrder = sni.client.counter("TcpExtTCPOFOQueue");
         long discardedBefore = sni.server.counter("TcpExtTCPSACKDiscard");

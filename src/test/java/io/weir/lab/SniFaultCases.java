@@ -103,8 +103,8 @@ abstract class SniFaultCases {
     }
 
     /**
-     * The test makes the target decline SACK by forcing SYN cookies on. With SYN cookies, Linux supports SACK only if
-     * the SYN has a TCP timestamp. Weir sends its SYNs without timestamps.
+     * Simulates a target without SACK support by turning on SYN cookies. With SYN cookies, Linux needs the TCP
+     * timestamp option to remember SACK. Weir's SYNs lack that option, so the target declines SACK.
      */
     @Test
     @Order(2)

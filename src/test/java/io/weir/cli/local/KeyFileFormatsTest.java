@@ -152,11 +152,9 @@ class KeyFileFormatsTest {
                 .isEqualTo(Keyring.parse("", KEYRING_KEY).ids());
     }
 
-    /**
-     * Returns an error message for each missing or unusable file. This check also loads the BPF programs, which is
-     * slow. Weir caches that result per configuration object, so equal configurations share one object here.
-     */
+    /** Returns an error message for each missing or unusable file. */
     private static List<String> missingOnHost(Path config) {
+        // Reuse configuration objects to keep the test fast: Weir loads the BPF programs again for each new object.
         return SERVICES.missingOnHost(
                 INTERNED_CONFIGS.computeIfAbsent(SERVICES.load(config).desired(), desired -> desired));
     }

@@ -105,7 +105,7 @@ class FactStoreTest {
     }
 
     @Test
-    void configured_targets_are_exempt_from_the_limit_on_stored_entries() {
+    void a_full_store_still_accepts_the_health_state_of_a_configured_target() {
         for (int i = 1; i <= FactStore.UNCONFIGURED_LIMIT; i++) {
             assertThat(store.put(key(i), DOWN, 0, 0)).isEqualTo(Outcome.CHANGED);
         }

@@ -138,8 +138,8 @@ class HandshakeTest {
     }
 
     /**
-     * The node that receives the replay picks a new nonce. Its session keys then differ from the recorded session's, so
-     * it reports WRONG_KEY.
+     * A replay to another node looks like a wrong key. Session keys depend on a random nonce from the receiving node,
+     * so that node derives new keys and cannot decrypt the recording.
      */
     @Test
     void a_session_that_is_replayed_to_a_different_node_is_refused() throws IOException {

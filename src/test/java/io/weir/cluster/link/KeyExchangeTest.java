@@ -113,14 +113,12 @@ class KeyExchangeTest {
         assertThat(publicKeyOperations).hasValue(0);
     }
 
-    /**
-     * Public key operations are expensive, so a replayed handshake must fail authentication before they run. The test
-     * uses an empty nonce cache, so that the check for repeated nonces does not refuse the replay first.
-     */
+    /** Public key operations are expensive, so a replayed handshake must fail authentication before they run. */
     @Test
     void a_replayed_session_causes_no_public_key_operation() throws IOException {
         byte[] recorded = pair(new Pipe(), new Pipe()).toServer.writtenBytes();
         publicKeyOperations.set(0);
+        // This server has never seen the recorded nonce, so only authentication can stop the replay.
         HandshakeTest.assertRefused(LinkRefusal.WRONG_KEY, () -> accept(recorded));
         assertThat(publicKeyOperations).hasValue(0);
     }

@@ -207,8 +207,8 @@ class Version1CompatibilityTest {
     }
 
     /**
-     * The connecting node announces its protocol version in the last bytes of its nonce. The attacker corrupts those
-     * bytes.
+     * A connecting node offers a newer protocol version through a marker at the end of its handshake nonce. The test
+     * corrupts that marker in transit, so that the node appears to support only version 1.
      */
     @Test
     void a_man_in_the_middle_cannot_downgrade_two_nodes_to_version_1() {

@@ -84,7 +84,7 @@ class RevisionFilesTest {
     }
 
     @Test
-    void repair_restores_the_last_two_revisions() throws IOException {
+    void repair_recreates_the_deleted_files_of_the_last_two_configuration_revisions() throws IOException {
         RevisionFiles files = open();
         Revision first = Revision.parse(FORMAT_1);
         Revision second = childOf(first, "second");

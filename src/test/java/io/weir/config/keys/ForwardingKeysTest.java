@@ -107,7 +107,7 @@ class ForwardingKeysTest {
     }
 
     @Test
-    void full_nat_can_use_the_first_VIP_of_each_address_family_as_its_source_address() {
+    void the_first_ipv4_VIP_and_the_first_ipv6_VIP_can_serve_as_full_nat_source_addresses() {
         ConfigFile file = file(":addresses ['2001:db8::80' '192.0.2.81' '192.0.2.80']", "V4", FULL_NAT);
 
         assertThat(options(file, Protocol.TCP).vips())

@@ -23,7 +23,7 @@ class MappedListTest {
     }
 
     @Test
-    void mapped_lists_have_the_same_item_if_they_apply_the_same_function_to_equal_values() {
+    void mapped_lists_compare_items_by_source_value_and_mapping_function() {
         List<?> ports = write(PORTS, 80, 443);
 
         assertThat(MappedList.haveSameItem(ports, write(PORTS, 80, 8443), 0)).isTrue();

@@ -151,11 +151,12 @@ class SetupTest extends SetupNetworkFixture {
 
     @Test
     void running_setup_again_keeps_the_vip() {
-        // The host already has the VIP. If an earlier setup added the VIP, Weir's service must keep assigning it at
-        // startup. Otherwise the host gets the VIP in another way, and the service must not assign it.
+        // The VIP 192.0.2.251 is already present on the simulated host.
         Setup setup = Setup.of(
                 singleNodeRequest(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FakeNetwork());
+        // If something other than Weir added the VIP, Weir's systemd service must leave it alone.
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
+        // If Weir's systemd service added the VIP, the service must keep doing so, or a reboot would lose the VIP.
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))
                 .containsExactly("192.0.2.251/32 dev eth0");
     }

@@ -38,7 +38,7 @@ class ReasonsTest {
     }
 
     @Test
-    void the_C_verdict_DROPPED_ELSEWHERE_becomes_DROPPED_in_Java() {
+    void packets_dropped_outside_the_usual_drop_path_are_reported_as_dropped() {
         assertThat(DROPPED_ELSEWHERE).extracting(Reason::verdict).containsOnly(Reason.Verdict.DROPPED);
     }
 

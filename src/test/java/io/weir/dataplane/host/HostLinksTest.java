@@ -46,10 +46,11 @@ class HostLinksTest {
 
     @Test
     void a_nic_is_marked_as_stripping_vlan_tags_only_if_it_has_a_vlan_device() {
-        // host(_ -> true) simulates hardware that strips VLAN tags. NIC (eth0) has a VLAN device on top of it, and PORT
-        // (eth3) has none.
+        // The hardware strips VLAN tags, and the interface has a VLAN device.
         assertThat(host(_ -> true).flags(NIC) & LINK_UNTAGS).isEqualTo(LINK_UNTAGS);
+        // The hardware strips VLAN tags, but the interface has no VLAN device.
         assertThat(host(_ -> true).flags(PORT) & LINK_UNTAGS).isZero();
+        // The interface has a VLAN device, but the hardware keeps the tags.
         assertThat(host(_ -> false).flags(NIC) & LINK_UNTAGS).isZero();
     }
 

@@ -45,7 +45,7 @@ class ConfiguredTargetsTest {
                 "web 1 / 2 / 3 / 4   | web 1 / 2 / 4       | 'web 3'",
                 "web 1 / 2 / 3 / 2   | web 1 / 3 / 2       | ''",
             })
-    void a_target_counts_as_removed_if_the_new_configuration_no_longer_contains_it(
+    void comparing_two_configurations_finds_the_removed_targets_of_each_proxy(
             String before, String after, String expectedRemoved) {
         Desired oldConfig = desired(before, new Desired(List.of(), Settings.DEFAULT));
         Desired newConfig = desired(after, oldConfig);

@@ -182,7 +182,6 @@ class ClusterUpdateTest {
         assertThat(fixture.engine.snapshot().conditions().isDrained(TARGET)).isTrue();
     }
 
-    /** Also checks that only earlier drains are discarded: the engine accepts a drain that a peer reports later. */
     @Test
     void drains_received_from_peers_are_discarded_when_drain_sharing_is_turned_off() {
         fixture.engine.report(drain(timestamp(1, PEER), Optional.empty()));
@@ -191,6 +190,7 @@ class ClusterUpdateTest {
         assertThat(fixture.engine.snapshot().conditions().drain(TARGET)).isEmpty();
         assertThat(fixture.engine.snapshot().conditions().health()).containsKey(TARGET);
 
+        // Discarding affects only the drains received so far. A drain that arrives afterwards takes effect.
         fixture.engine.report(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         fixture.report(drain(timestamp(2, PEER), Optional.empty()));
         assertThat(drain().state()).isEqualTo(DrainStatus.State.DRAINING);

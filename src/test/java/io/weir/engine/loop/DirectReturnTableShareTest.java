@@ -18,7 +18,7 @@ class DirectReturnTableShareTest {
     private final EngineFixture fixture = new EngineFixture();
 
     @Test
-    void dsr_flows_may_fill_the_flow_table_only_if_every_proxy_uses_dsr() {
+    void dsr_flows_are_limited_to_part_of_the_flow_table_unless_all_proxies_use_dsr() {
         fixture.setLinks("eth0=2");
         Proxy dsrProxy = ProxyText.proxy("web: eth0 10.9.0.1 80 -> 10.0.0.1:80").with(ProxyOption.MODE, Mode.DSR);
         Proxy natProxy = ProxyText.proxy("mail: eth0 10.9.0.1 25 -> 10.0.0.2:25");

@@ -201,8 +201,8 @@ class DiscoveredTargetsTest {
     }
 
     /**
-     * Removing an unhealthy target must not look like a recovery. A peer reports the removed target as healthy, but
-     * only to withdraw its earlier failure report.
+     * When an unhealthy target is removed, a peer withdraws its failure report by sending "healthy". This node must not
+     * mistake that message for a recovery.
      */
     @Test
     void no_health_event_is_published_for_a_target_that_was_removed_from_the_srv_records() throws InterruptedException {

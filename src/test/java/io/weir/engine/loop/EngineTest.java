@@ -119,8 +119,9 @@ class EngineTest {
         assertThat(fixture.engine.snapshot().synchronised()).isTrue();
     }
 
+    /** The refusal tells the caller how long to wait until space is free again. */
     @Test
-    void a_reload_refused_for_lack_of_table_space_succeeds_after_the_retry_delay() {
+    void a_reload_that_finds_the_bpf_maps_temporarily_full_can_be_retried() {
         fixture.setLinks("eth0=2");
         for (int weight = 11; weight <= 13; weight++) {
             assertThat(fixture.apply(manyProxies(weight))).isCompleted();

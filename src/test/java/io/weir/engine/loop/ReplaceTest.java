@@ -170,10 +170,11 @@ class ReplaceTest {
     }
 
     @Test
-    void a_reload_accepts_a_missing_interface_only_if_that_interface_was_already_configured() {
+    void a_reload_cannot_add_an_interface_that_does_not_exist() {
         assertThat(replace("web: eth00 80 tcp -> 10.0.0.1:80").exceptionNow())
                 .hasMessageContaining("'web' cannot listen on eth00: there is no interface of this name");
         assertThat(fixture.dataplane.takeWrites()).isEmpty();
+        // In contrast, a reload still succeeds if an interface that is already configured (eth0) disappears.
         fixture.setLinks("eth1=3");
 
         assertThat(replace(WEB, DNS)).isCompleted();
