@@ -246,8 +246,8 @@ class MembershipTest {
             Await.until("both nodes have joined", () -> cluster.hasConverged(1, 2));
             Membership duplicate =
                     cluster.start(3, LoopbackCluster.name(1), LoopbackCluster.KEYS, LoopbackCluster.FAST_DETECTION);
-            // Either node may be the one that leaves. Normally the newer node leaves, but these two started almost
-            // together, so their random ids decide.
+            // If two nodes have the same name, the newer node normally leaves the cluster. These two started almost
+            // together, so their random ids break the tie. Either node may therefore leave.
             Await.until(
                     "one node detects the duplicate name",
                     () -> duplicate.olderDuplicate().isPresent()

@@ -112,8 +112,8 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * The case {@code Change.ABI} must run first, so that flow events left by the previous test are not counted. Only
-     * that case starts with a new, empty ring buffer for events.
+     * This test counts flow events, so it needs an empty event buffer. Only the case {@code Change.ABI} creates a new
+     * buffer. That case must run first, to discard the events of the previous test.
      */
     @ParameterizedTest(name = "another {0}")
     @EnumSource(Change.class)

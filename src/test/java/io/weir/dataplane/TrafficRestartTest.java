@@ -37,9 +37,9 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Connection connection = lab.new Connection(server, TrafficLab.VIP)) {
             try (first) {
-                // The data path recognizes VIPs with a Bloom filter, and a rebuild of that filter could lose our VIP.
-                // Provoke a rebuild: a wildcard listener leaves the filter matching every address, and Weir rebuilds
-                // such a filter at the next start.
+                // Weir keeps its VIPs in a Bloom filter. Check that rebuilding the filter does not lose our VIP.
+                // 1. Briefly add a wildcard listener. The filter then matches every address.
+                // 2. Restart Weir. It rebuilds the filter only if the filter matches every address.
                 first.apply(new Write.PutService(wildcardKey, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(wildcardKey));
                 first.apply(new Write.RemoveService(

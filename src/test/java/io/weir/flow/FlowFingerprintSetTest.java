@@ -66,7 +66,7 @@ class FlowFingerprintSetTest {
     }
 
     @Test
-    void replacing_or_removing_a_flow_clears_its_unknown_target_flag() {
+    void a_flow_keeps_its_unknown_target_flag_until_the_flow_is_replaced_or_removed() {
         Seed.runCases(20, random -> {
             FlowFingerprintSet flows = new FlowFingerprintSet(SECRET);
             Set<Long> flagged = new HashSet<>();
@@ -232,8 +232,8 @@ class FlowFingerprintSetTest {
         long[] sums = new long[Long.SIZE];
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
-            // Force a result that splits into equal halves. With bit 0 set in every value, only an even number of
-            // values can XOR to zero.
+            // The set needs an even size, to be split in half. So set bit 0 in every value: an odd number of such
+            // values cannot XOR to zero.
             long sum = FlowFingerprint.of(bucket.get(i), SECRET) | 1;
             BitSet subset = new BitSet();
             subset.set(i);

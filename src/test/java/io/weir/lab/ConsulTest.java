@@ -33,8 +33,8 @@ class ConsulTest {
     private static final int INSTANCES = 120;
 
     /**
-     * The number of round robin cycles to measure. The second cycle reveals instances that Weir should not be using.
-     * For example, the test expects "A B A B", but gets "A B C A".
+     * The number of round robin cycles to measure. One cycle could miss an extra instance. If Weir should use only A
+     * and B but also uses C, the first two connections could still go to A and B.
      */
     private static final int CYCLES = 2;
 

@@ -40,8 +40,8 @@ class LocalClientsTest {
     private static DetachCheck detachCheck;
 
     /**
-     * The source port for the next UDP client. Each client needs a fresh port: a target cannot tell two flows from one
-     * port apart, even if they use different listeners. Weir would refuse the second flow.
+     * The source port for the next UDP client. Each client needs a fresh port, because Weir refuses a second flow from
+     * the same client port to the same target. Using another listener does not help.
      */
     private static int nextUdpPort = 40_000;
 

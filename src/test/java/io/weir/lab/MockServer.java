@@ -217,8 +217,8 @@ final class MockServer implements AutoCloseable {
     /**
      * Builds one reply for each "expect" step of a health check.
      *
-     * <p>The server must not wait for steps that only send. TCP may merge the data of two steps into one read(), and a
-     * second read() would then hang.
+     * <p>Steps that only send data are skipped. One read() may return the data of two steps, so the server could hang
+     * if it called read() for every step.
      */
     private static Stream<Reply> stepReplies(HealthCheck check) {
         return check.options().steps().stream()

@@ -97,8 +97,8 @@ class PairTest {
     @Order(2)
     void killing_and_restarting_the_JVM_loses_no_packet_and_moves_no_VIP() {
         openConnections();
-        // The next test fails these connections over, so the backup needs a copy of each. Wait for that now: once the
-        // master's JVM is killed, replication may not resume in time.
+        // Let replication finish before killing the JVM, because the next test uses these connections for a failover.
+        // The restarted node may not have rejoined the cluster by then.
         WeirBalancer backup = weir(Place.TWO);
         Await.until(
                 "the backup has all connections", () -> backup.replicaCount() >= CONNECTIONS && backup.synchronize());

@@ -50,7 +50,7 @@ class SetupLabTest {
     /** The conflicting address is on eth1, but keepalived.conf mentions only eth0. */
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.252", "2001:db8::252"})
-    void setup_from_an_haproxy_file_refuses_a_nat_source_address_that_another_host_has(String source) {
+    void haproxy_import_fails_if_another_host_has_the_nat_source_address(String source) {
         Program.Exit exit = setup(fromOption, source);
         assertThat(exit.status()).isEqualTo(2);
         assertThat(exit.errors()).anyMatch(line -> line.contains("another host already has " + source));

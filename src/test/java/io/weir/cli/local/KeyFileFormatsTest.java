@@ -154,7 +154,8 @@ class KeyFileFormatsTest {
 
     /** Returns an error message for each missing or unusable file. */
     private static List<String> missingOnHost(Path config) {
-        // Reuse configuration objects to keep the test fast: Weir loads the BPF programs again for each new object.
+        // This check loads the BPF programs, which is slow. Weir caches the result per configuration object, so use one
+        // object for equal configurations.
         return SERVICES.missingOnHost(
                 INTERNED_CONFIGS.computeIfAbsent(SERVICES.load(config).desired(), desired -> desired));
     }

@@ -38,7 +38,7 @@ class ReasonsTest {
     }
 
     @Test
-    void packets_dropped_outside_the_usual_drop_path_are_reported_as_dropped() {
+    void the_bpf_verdict_DROPPED_ELSEWHERE_is_reported_as_an_ordinary_drop() {
         assertThat(DROPPED_ELSEWHERE).extracting(Reason::verdict).containsOnly(Reason.Verdict.DROPPED);
     }
 
