@@ -55,8 +55,8 @@ class SynFloodTest {
             for (EchoClient connection : idle) {
                 repliesBefore.add(connection.requestDetails());
             }
-            // Change the weights, so that we notice if the flood evicts a flow. With the old weights, an evicted flow
-            // would simply hash to the same target again.
+            // Make evictions visible. If the flood evicts a flow, Weir picks the connection's target again, and would
+            // normally pick the same one. With new weights, many evicted connections would move and break.
             assertThat(weir.reload(weir.configText(dsrAndNatConfig(site, 1, 99)))
                             .status())
                     .isZero();

@@ -25,8 +25,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that copying a record keeps its "hidden" fields. These are fields that the record stores in an {@link
- * AnnotatedList}, because adding a component to a public record would break the API.
+ * Tests that copying a record loses none of its fields.
+ *
+ * <p>Adding a component to a public record would break Weir's API. So newer fields are "hidden": they are attached to
+ * one of the record's existing lists (see {@link AnnotatedList}). A careless copy can drop them.
  */
 class HiddenFieldsTest {
 
@@ -195,12 +197,10 @@ class HiddenFieldsTest {
                 control);
     }
 
-    /**
-     * Returns copies of a record, made by calls such as {@code record.withFoo(record.foo())}. Tries every getter that
-     * returns the parameter type of {@code method}.
-     */
+    /** Copies a record by passing one of its own values to a "with" method, as in {@code r.withFoo(r.foo())}. */
     private static List<Object> copies(Record record, Method method) throws ReflectiveOperationException {
         List<Object> copies = new ArrayList<>();
+        // We do not know which getter belongs to the method, so make one copy for each getter of the right type.
         for (Method accessor : record.getClass().getDeclaredMethods()) {
             if (List.of(record.getClass().getMethods()).contains(accessor)
                     && accessor.getParameterCount() == 0

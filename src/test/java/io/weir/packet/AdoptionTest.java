@@ -35,8 +35,8 @@ class AdoptionTest extends PacketNamespaceTest {
     @EnumSource(Family.class)
     void a_migrated_udp_flow_can_move_away_from_an_unavailable_target(Family family) {
         run(family, script -> {
-            // Weir periodically checks that a UDP flow's target is still available, and stores the time of the check in
-            // the flow. After an upgrade, that timestamp can lie in the future. This must not stop the checks.
+            // Each UDP flow records when Weir last checked that its target is available. An upgrade can leave a future
+            // time in that field. Weir must still notice when the target becomes unavailable.
             long futureTimestamp = script.path().tables().now() + 100L * Setup.HZ;
             assertThat(adopt(
                             script,
@@ -53,8 +53,8 @@ class AdoptionTest extends PacketNamespaceTest {
     }
 
     /**
-     * An upgrade copies flows from the old table to the new table. If a flow was already deleted from the new table,
-     * the copy must not bring it back. A later connection from the same client port must still be copied.
+     * An upgrade copies flows from the old flow table to the new one. A flow that was deleted from the new table in the
+     * meantime must stay deleted.
      */
     @ParameterizedTest
     @EnumSource(Family.class)
@@ -66,6 +66,7 @@ class AdoptionTest extends PacketNamespaceTest {
                 assertThat(adopt(script, TCP, state, command -> {})).isEqualTo(FlowCommandAbi.ORDER_KEPT);
             }
             assertThat(script.path().tables().flowCount()).isEqualTo(1);
+            // A later connection from the same client port is a different flow, so the upgrade must copy it.
             script.advanceTime(5);
             assertThat(adopt(script, TCP, State.ESTABLISHED, command -> {})).isEqualTo(FlowCommandAbi.ORDER_DONE);
             assertThat(script.flow(CLIENT, VIP, TCP).orElseThrow().state()).isEqualTo(State.ESTABLISHED);

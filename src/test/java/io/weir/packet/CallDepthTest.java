@@ -114,8 +114,8 @@ class CallDepthTest {
     }
 
     private static Chain deepest(BpfElf elf, Function function, Comparator<Chain> order) {
-        // Treat every callback as if this function called it directly. That overestimates the depth for BPF timers,
-        // because the kernel runs a timer's callback later, in a separate call chain.
+        // Count callbacks as ordinary calls. This errs on the safe side: a timer callback really runs later, and adds
+        // nothing to this function's stack.
         Chain calleeChain = elf.callees(function).stream()
                 .map(callee -> deepest(elf, callee, order))
                 .max(order)

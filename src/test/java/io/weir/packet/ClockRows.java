@@ -10,9 +10,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 
 /**
- * Test cases for clock skew. The clocks of two CPUs can differ by one tick, so a timestamp that another CPU has just
- * written can be in the future. An unsigned 32-bit subtraction would then give an age of 49 days, and the table entry
- * would wrongly expire. The tests exaggerate the skew to two seconds.
+ * Checks that a table entry does not expire if its timestamp is slightly in the future.
+ *
+ * <p>Such timestamps occur because the clocks of two CPUs can differ by one tick. The entry's age is then negative, and
+ * would look like 49 days if read as an unsigned number. The tests exaggerate the skew to two seconds.
  */
 final class ClockRows {
 

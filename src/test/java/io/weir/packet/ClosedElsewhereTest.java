@@ -91,8 +91,8 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
         runReplicating(family, script -> {
             script.handshake();
             script.sendRequest(script.tcp(CLIENT, VIP, FIN | ACK));
-            // The node must ignore the FIN in this report. The reported flow is 100 seconds older than the local one,
-            // so it is an earlier connection from the same client port.
+            // The peer reports a FIN for an earlier connection, which used the same ports 100 seconds ago. That FIN
+            // must not close the current connection.
             receivePeerReport(script, peerFlow(script), TARGET_FIN);
             assertFlow(script, State.ESTABLISHED, CLIENT_FIN);
             receivePeerReport(script, PeerFlows.withAge(peerFlow(script), Duration.ZERO), TARGET_FIN);
@@ -115,7 +115,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_replicated_flow_gets_keepalive_probes_if_its_client_has_already_closed(Family family) {
+    void a_flow_gets_keepalive_probes_if_the_client_closes_it_before_it_is_replicated(Family family) {
         for (int closeFlags : new int[] {RST, FIN | ACK}) {
             runReplicating(family, script -> {
                 script.path()
@@ -206,15 +206,16 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
     }
 
     @Test
-    void fins_reported_by_a_peer_are_recorded_after_this_node_takes_over_a_dsr_flow() {
+    void a_dsr_flow_accepts_fin_reports_from_its_previous_owner() {
         runReplicating(Family.V4, script -> {
             takeOverDsrFlow(script);
 
-            // Weir compares flow ages to decide whether a peer's report is about the same connection. A difference of
-            // 60 s means another connection, so Weir ignores the FINs. A difference of 3 s may be replication delay.
+            // Weir must ignore this report. It describes a different connection, which began 60 s earlier on the same
+            // ports.
             receivePeerReport(script, dsrFlow(script, PeerFlows.AGE.plusSeconds(60)), CLIENT_FIN | TARGET_FIN);
             assertFlow(script, State.ESTABLISHED, 0);
 
+            // Weir must accept this report. The start times differ by only 3 s, which replication delay can explain.
             receivePeerReport(script, dsrFlow(script, PeerFlows.AGE.plusSeconds(3)), CLIENT_FIN | TARGET_FIN);
             assertFlow(script, State.ESTABLISHED, CLIENT_FIN | TARGET_FIN);
         });

@@ -206,11 +206,9 @@ record CrossFamilyConnection(PacketScript script, int clientPort, Role target, R
             }
         }
 
-        /**
-         * Sends a packet that cannot be forwarded, for example because it is too big. The data path counts the packet
-         * before it notices the problem, so the target's traffic counters must still increase.
-         */
+        /** Sends a packet that Weir cannot forward, such as an oversized packet. */
         Step sendUndeliverable(Packet packet) {
+            // A target's traffic counters include undeliverable packets, so expect them to increase.
             return send(packet)
                     .counting(connection.target, isClient ? Count.PACKETS_FORWARD : Count.PACKETS_REPLY)
                     .counting(

@@ -175,8 +175,8 @@ class ExpiryTest extends PacketNamespaceTest {
             script.path().objects().startExpiry();
             await(script, () -> script.path().activeFlows(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = script.syn(OTHER_CLIENT, VIP);
-            // The first flow has just timed out, which decremented the active flow count. The next assertion covers all
-            // counter changes since the previous packet, so it needs ending(TARGET).
+            // Each assertion covers all counter changes since the previous packet. Here, ending(TARGET) accounts for
+            // the flow that timed out above.
             script.fromClient(syn).ending(TARGET).counting(Count.SYNS).sent(script.forwarded(syn));
             Packet synAck = script.synAck(TARGET, OTHER_CLIENT);
             script.fromTarget(synAck).sent(script.returned(synAck, VIP, OTHER_CLIENT));
@@ -237,8 +237,8 @@ class ExpiryTest extends PacketNamespaceTest {
                 pauseExpiry(script, 0);
                 awaitFullScan(script);
             }
-            // If the flow's age had wrapped around, the connection would look new, and this RST would wrongly be
-            // counted as a target failure.
+            // Weir counts an RST as a target failure only in a connection's first second. This connection is old, so
+            // expect no failure. An overflow of its age would make the connection look new.
             script.sendReply(script.tcp(TARGET, CLIENT, RST));
         });
     }
@@ -350,7 +350,7 @@ class ExpiryTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void no_handshake_timeout_is_counted_if_the_syn_ack_arrived_on_the_wrong_interface(Family family) {
+    void a_syn_ack_on_the_wrong_interface_does_not_count_as_a_handshake_timeout(Family family) {
         run(family, script -> {
             HandshakeRows.startUnverifiedHandshake(script);
             script.advanceTime(Setup.SYN_SECONDS + 1);

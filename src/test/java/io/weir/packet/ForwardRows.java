@@ -272,14 +272,14 @@ final class ForwardRows {
         return packet.with(Mac.NONE, Mac.NONE).withTtl(packet.ttl() - 1);
     }
 
-    /** A test case for packets that are passed to the kernel. Requests are translated first, but replies are not. */
+    /** Returns a test case for packets that Weir leaves to the kernel to forward. */
     private static Row passedToStackRow(String description, Reason reason, UnaryOperator<Packet> change) {
         return Row.of(description, script -> {
                     script.handshake();
                     Packet data = change.apply(script.tcp(CLIENT, VIP, ACK));
                     script.fromClient(data).rewritten(reason, data.withDestination(TARGET));
-                    // Translation would set the reply's source to the VIP, and the kernel drops incoming packets with a
-                    // local source. So the reply must stay untranslated until the egress hook.
+                    // Weir must pass the reply on unchanged, and translate it only at egress. A translated reply comes
+                    // from the VIP, a local address, so at ingress the kernel would drop it as spoofed.
                     script.fromTarget(change.apply(script.tcp(TARGET, CLIENT, ACK)))
                             .passed(Reason.REPLY_BY_STACK);
                     assertThat(script.flow(CLIENT, VIP, Transport.TCP)).isPresent();

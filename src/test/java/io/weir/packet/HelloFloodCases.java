@@ -80,15 +80,15 @@ abstract class HelloFloodCases extends HelloFixture {
 
     @Test
     void a_connection_is_reset_if_its_partial_client_hello_was_evicted() {
-        // An eviction discards the part of the ClientHello that the data path has buffered. The connection survives
-        // only if the client resends the whole ClientHello.
+        // Weir buffers incomplete ClientHellos in a table, and evicts the oldest when the table is full. The evicted
+        // bytes are lost, so Weir cannot forward them to a target.
         runCases(1, random -> {
             SniConnection partial = new SniConnection(script);
             SniConnection connecting = partial.next();
             SniConnection retransmitting = connecting.next();
             int end = partial.stream.length;
-            // Check each connection right after evicting it. Further evictions could make the data path forget the
-            // connection, and then it would not send the expected RST.
+            // Weir remembers only recently evicted connections, and sends an RST only to those. So check each
+            // connection before evicting the next.
             openAndEvict(partial, 50, () -> {});
             script.fromClient(partial.dataSegment(50, end)).replied(Reason.CONNECTION_UNKNOWN, partial.reset());
 
@@ -99,6 +99,7 @@ abstract class HelloFloodCases extends HelloFixture {
             script.fromClient(connecting.dataSegment(50, end)).replied(Reason.CONNECTION_UNKNOWN, connecting.reset());
             assertThat(path.tables().read().halfOpen()).isEmpty();
 
+            // A client that resends its whole ClientHello survives the eviction.
             openAndEvict(retransmitting, 50, () -> {});
             retransmitting.expectSynToTarget(script.fromClient(retransmitting.hello())
                     .countingHello(Outcome.ROUTED)

@@ -64,11 +64,10 @@ final class HelloModel {
                 || ServerName.parse(ProxyHeader.strip(receivedPrefix())).isPresent();
     }
 
-    /**
-     * Whether Weir may connect to a target now. Weir may connect before the ClientHello is complete, if the client's
-     * data will match no SNI route anyway.
-     */
+    /** Whether Weir is allowed to connect to a target now. */
     boolean mayConnect() {
+        // The first few bytes may already show that no SNI route will match. Weir can then connect to the default
+        // target (OTHER_TARGET) without waiting for more data.
         return mustConnect() || (contiguousBytes() > 0 && SniFixture.targetOf(stream) == OTHER_TARGET);
     }
 

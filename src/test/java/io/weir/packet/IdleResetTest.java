@@ -56,8 +56,8 @@ class IdleResetTest extends PacketNamespaceTest {
             script.setPooling(resetOnIdle(TIMEOUT_SECONDS));
             script.handshake();
             script.advanceTime(0.9);
-            // Weir updates a flow's timestamp at most once a second. This packet comes too soon for an update, so the
-            // flow will look idle for 0.9 s longer than it really is. That error must not cause an early reset.
+            // Weir updates a flow's last-seen time at most once a second, so it does not record this packet. The
+            // connection must still get its full idle timeout, counted from this packet.
             script.sendRequest(script.tcp(CLIENT, VIP, ACK));
             expireAfter(script, TIMEOUT_SECONDS - 0.1);
             assertThat(isReset(script, CLIENT, VIP)).isFalse();
@@ -179,8 +179,8 @@ class IdleResetTest extends PacketNamespaceTest {
             expireAfter(script, 2 * TIMEOUT_SECONDS);
             assertThat(script.path().replicas().claim(PeerFlows.PEER, _ -> true))
                     .isOne();
-            // This node has taken over the flow, but has seen none of its packets. They may still pass through the
-            // peer, so the flow must not be reset as idle.
+            // A flow that was just taken over may only seem idle, because its packets may still go through the peer.
+            // This node must not reset the flow before it has seen a packet itself.
             expireAfter(script, 2 * TIMEOUT_SECONDS);
             assertThat(isReset(script, CLIENT, VIP)).isFalse();
             script.path()
@@ -195,6 +195,7 @@ class IdleResetTest extends PacketNamespaceTest {
 
     @Test
     void an_active_connection_survives_an_idle_timeout_on_a_peer() {
+        // The traffic moves from a peer to this node. The peer sees no more packets, and times the connection out.
         run(Family.V4, script -> {
             takeOver(script);
             deleteOnPeer(script, RESET_AFTER_SECONDS);
@@ -203,7 +204,7 @@ class IdleResetTest extends PacketNamespaceTest {
     }
 
     @Test
-    void an_idle_timeout_on_a_peer_also_ends_the_idle_connection_on_this_node() {
+    void a_connection_is_reset_if_it_is_idle_on_both_nodes() {
         run(Family.V4, script -> {
             takeOver(script);
             script.advanceTime(TIMEOUT_SECONDS);
@@ -213,7 +214,7 @@ class IdleResetTest extends PacketNamespaceTest {
     }
 
     @Test
-    void a_manual_deletion_on_a_peer_resets_even_a_connection_that_is_active_on_this_node() {
+    void an_active_connection_is_reset_if_an_operator_deletes_it_on_a_peer() {
         run(Family.V4, script -> {
             takeOver(script);
             deleteOnPeer(script, TIMEOUT_SECONDS / 2.0);

@@ -128,10 +128,10 @@ final class LateReplicaRows {
     }
 
     /**
-     * Enables replication, and makes the map "failure_marks" look full or empty. The data path uses that map to track
-     * unknown connections while it waits for a peer to replicate them.
+     * Enables replication. The data path then waits for a peer to replicate an unknown connection, and tracks such
+     * connections in the map "failure_marks".
      *
-     * @param ageSeconds the age to give every entry: 0 for a full map, or 2 for an empty map (all entries expired)
+     * @param ageSeconds 0 to start with that map full of fresh entries, or 2 to start with all its entries expired
      */
     private static void enableReplication(PacketScript script, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(script.path().objects().map(MapShape.SETTINGS))) {

@@ -192,8 +192,8 @@ final class PerDatagramFeatureRows {
                             .frame();
                     for (int i = 0; i < 4; i++) {
                         script.fromClient(datagram).sentTo(LOW_MTU_TARGET, datagram, first);
-                        // Alternate between the fast and the slow path. A datagram takes the slow path if its flow was
-                        // last refreshed over 0.25 s ago, which is true after every second step.
+                        // Cover both the fast path and the slow path. A flow needs the slow path once every 0.25 s to
+                        // refresh its timestamp, so a slightly shorter pause makes the two paths alternate.
                         script.advanceTime(0.2);
                     }
                 }),

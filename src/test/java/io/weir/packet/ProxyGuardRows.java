@@ -26,10 +26,15 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Test cases for the defense against forged PROXY headers; see {@code bpf/mode/proxy_guard.h}.
+ * Test cases for the defense against forged PROXY headers; see {@code bpf/mode/proxy_guard.h}. Without the defense:
  *
- * <p>A client could reopen a closed connection by replaying its SYN cookie, and then send its own PROXY header. So if a
- * connection may have closed, Weir first checks that the target still has the socket. It does so by sending an empty
+ * <ol>
+ * <li>A client connects to a target that uses SYN cookies, and later closes the connection.
+ * <li>The client resends its handshake ACK. The cookie is still valid, so the target opens a new connection.
+ * <li>Weir has seen no new SYN, so it adds no PROXY header. The client can send a header of its own.
+ * </ol>
+ *
+ * <p>So if a connection may have closed, Weir first checks that the target still has the socket. The check is an empty
  * SYN-ACK, called a guard probe.
  */
 final class ProxyGuardRows {

@@ -41,8 +41,8 @@ public record Setup(
         List<SniRoute> sniRoutes) {
 
     /**
-     * A fake tick rate, far above the kernel's. Timeouts are converted to ticks at this rate, so they last much longer
-     * in real time. Flows therefore never time out on their own during a test.
+     * The number of jiffies per second that the tests give to the data path. The kernel's real rate is far lower, so
+     * time almost stands still for the data path. A flow times out only when a test advances the time.
      */
     public static final int HZ = 1_000_000;
 

@@ -175,14 +175,14 @@ final class SniPortReuseRows {
         connection.sendReply(connection.targetPacket(FIN | ACK, 0, connection.stream.length + 1, 0));
     }
 
-    /**
-     * Asserts that a new connection replaces an old connection from the same client port. The target still has the old
-     * socket, so it answers the new SYN with a challenge ACK (RFC 5961). Weir must send an RST and repeat the SYN.
-     */
+    /** Asserts that a new connection replaces an old connection from the same client port. */
     private static void assertReplaces(PacketScript script, SniConnection next, SniConnection previous) {
         next.expectSynToTarget(next.hello(), Outcome.ROUTED);
+        // The target still has the old socket, so it answers the new SYN with a challenge ACK (RFC 5961).
         Packet challenge = previous.targetPacket(ACK, 99, 500, 0);
+        // Weir must close that old socket with an RST.
         script.fromTarget(challenge).replied(HELLO_TAKEN, RejectRows.reset(challenge, RST, previous.isn + 501, 0));
+        // Weir must then retransmit the SYN, which the target can now accept.
         Packet wakeup = next.replayedSegment(next.stream.length, next.stream.length);
         script.runTimerAfter(0, wakeup);
         script.fromClient(wakeup).sent(script.forwarded(next.synToTarget()));

@@ -132,14 +132,13 @@ final class SniTables {
                 TIMESTAMPS.forEach(time -> time.set(hello, time.get(hello) - (long) (seconds * Setup.HZ))));
     }
 
-    /**
-     * Simulates a time in the middle of the given SYN cookie period. The data path derives the period from jiffies and
-     * the HZ setting. Tests cannot set jiffies, so this method changes HZ instead.
-     */
+    /** Sets the clock that the data path uses to expire SYN cookies. This clock counts fixed-length periods. */
     void setCookiePeriod(int period) {
         BpfMap map = objects.map(MapShape.SETTINGS);
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment settings = map.firstValue(arena);
+            // The data path computes: period = jiffies / (HZ * COOKIE_PERIOD_SECONDS). A test cannot set jiffies, so
+            // solve for HZ instead. Adding 0.5 aims at the middle of the period.
             NodeAbi.Settings.HZ.set(settings, (long) (tables.jiffies() / (COOKIE_PERIOD_SECONDS * (period + 0.5))));
             map.update(SetupWriter.intSegment(0, arena), settings);
         }

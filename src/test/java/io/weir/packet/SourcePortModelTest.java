@@ -254,13 +254,10 @@ class SourcePortModelTest extends PacketNamespaceTest {
             }
         }
 
-        /**
-         * Lets 0.3 s pass, which moves connections from the stage JUST_CLOSED to CLOSED.
-         *
-         * <p>This test models only the first second after a connection closes. To stay within that second, the method
-         * does nothing if a connection is already CLOSED.
-         */
+        /** Lets 0.3 s pass, after which JUST_CLOSED connections count as CLOSED. */
         void advanceClock() {
+            // The model is valid only for the first second after a connection closes. So stop the clock for as long as
+            // any connection is CLOSED.
             if (portOwners.values().stream().noneMatch(owner -> owner.stage == Stage.CLOSED)) {
                 path.tables().age(0.3);
                 portOwners.values().stream()

@@ -132,8 +132,8 @@ final class SourcePortRows {
                     for (int port = 1; port <= 7; port++) {
                         sendSyn(template.fromPort(port), CLIENT_ISN);
                         if (port == 3) {
-                            // Wait until the NAT ports of the first three flows can be reused. Weir searches for a port
-                            // at random, and might fail if few are available.
+                            // Weir tries NAT ports at random, so it can fail when most of them are busy. To keep the
+                            // test reliable, wait until the first three flows are old enough to give up their ports.
                             script.advanceTime(3);
                         }
                     }

@@ -161,8 +161,8 @@ final class TwoMastersRows {
                     link.expectPassed(packet.apply(link)
                             .with(link.allHostsMac(), OTHER_MASTER)
                             .frame());
-                    // If Weir mistook the previous packet for another VRRP master's announcement, it would drop this
-                    // neighbour solicitation.
+                    // Weir drops neighbour solicitations once it has detected a second master. There is no second
+                    // master here, so this solicitation must pass.
                     link.expectPassed(link.request(TARGET));
                 })
                 .stream()

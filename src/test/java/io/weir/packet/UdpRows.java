@@ -108,11 +108,12 @@ final class UdpRows {
                         .atAllHooks()
                         .counting(Reason.TABLE_FULL),
                 Row.of("UDP flows get half of the table, and the rest is for TCP", script -> {
-                            // Simulate a table of 4 flows: the high watermark is 75% of the table size. UDP may use
-                            // half of the table, so the third UDP flow does not fit.
+                            // Simulate a table with room for 4 flows. (The high watermark is 75% of the table size.)
                             script.configure(setup -> setup.withHighWatermark(3));
                             confirm(script, 5000);
                             confirm(script, 5001);
+                            // The two UDP flows above already fill half of the table, so a third is not stored as
+                            // established.
                             Packet third = exchangeOnce(script, 5002);
                             script.fromClient(third)
                                     .withReason(Reason.TABLE_FULL)
@@ -194,8 +195,8 @@ final class UdpRows {
         byte[] bytes = translated
                 .with(((Transport.Udp) translated.transport()).withData(new byte[udp.data().length]))
                 .transportBytes();
-        // To make the UDP checksum zero, copy its current value (at offset 6) into the all-zero payload. The one's
-        // complement sum then becomes 0xffff, so the new checksum is zero.
+        // A property of the Internet checksum: adding a packet's checksum to its data makes the new checksum zero. So
+        // use the current checksum (offset 6 in the UDP header) as the first two bytes of the payload.
         byte[] data = new byte[udp.data().length];
         System.arraycopy(bytes, 6, data, 0, 2);
         Packet chosen = packet.with(udp.withData(data));

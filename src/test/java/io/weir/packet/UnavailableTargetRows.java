@@ -173,12 +173,13 @@ final class UnavailableTargetRows {
                 Row.of("a target's packets on a direct connection with a client's port are not translated", script -> {
                             Packet syn = script.syn(CLIENT, VIP);
                             script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
+                            // Suppose that the client is already connected to TARGET from the same port, bypassing the
+                            // VIP. TARGET sends data on that connection, which reveals the port conflict to Weir.
                             Packet data = script.tcp(TARGET, CLIENT, ACK);
                             script.fromTarget(data).passed(Reason.NOT_SERVICE);
-                            // TARGET answered the SYN with data. Weir concludes that the client already has a direct
-                            // connection to TARGET from this port. Once a second target exists, Weir must send the
-                            // retransmitted SYN there.
+                            // The client retransmits its SYN. TARGET is the only target, so Weir has no other choice.
                             script.fromClient(syn).sent(script.forwarded(syn));
+                            // With a second target available, Weir must avoid the conflict by sending the SYN there.
                             script.setTargets(TARGET, OTHER_TARGET);
                             script.fromClient(syn)
                                     .counting(OTHER_TARGET, Count.SYNS)

@@ -68,7 +68,7 @@ class WaitQueueTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_fragment_timeout_disables_queueing_for_the_rest_of_the_datagram(Family family) {
+    void fragments_stop_waiting_for_a_missing_first_fragment_after_a_timeout(Family family) {
         runWithQueue(family, script -> {
             List<Packet> fragments = script.udp(CLIENT, VIP, 1400).fragments(FRAGMENT_BYTES);
             TestRun.Result queued = script.path().runProgram(Hook.INGRESS, Side.CLIENTS, frame(fragments, 1), 0);
@@ -95,7 +95,7 @@ class WaitQueueTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_full_fragment_queue_accepts_fragments_again_only_after_a_period_of_inactivity(Family family) {
+    void a_full_fragment_queue_is_reset_after_a_period_of_inactivity(Family family) {
         runWithQueue(family, script -> {
             Packet datagram = script.udp(CLIENT, VIP, 1400);
             for (int i = 0; i < QUEUE_CAPACITY; i++) {

@@ -89,8 +89,9 @@ class CircuitLoopTest {
 
         assertThat(simulation.closings).isZero();
         long trials = 600 / 30;
-        // Each half-open period may admit 8 connections. Three are trial connections. The breaker then takes a second
-        // to reopen, and meanwhile admits up to 5 more (25% of the 20 connections per second).
+        // Each time the breaker tests the target, it may let through:
+        // - 3 trial connections
+        // - a quarter of one second's 20 connections, because the breaker takes a second to react to the failures
         assertThat(simulation.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 

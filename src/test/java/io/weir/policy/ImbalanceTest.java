@@ -36,10 +36,11 @@ class ImbalanceTest {
 
     @Test
     void a_rebalance_gives_weight_only_to_targets_that_have_too_few_connections() {
-        // The four targets have 250, 100, 50 and 0 connections, and each should have 100. The argument of
-        // steeringWeights() says whether the proxy uses least-connections.
+        // Four targets of weight 7 have 250, 100, 50 and 0 connections. Each should have 100.
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
+        // Normally, a target's temporary weight is the number of connections that it lacks.
         assertThat(imbalance.steeringWeights(false)).containsExactly(0, 0, 50, 100);
+        // The least-connections algorithm already favours underloaded targets, so with it they keep their weight of 7.
         assertThat(imbalance.steeringWeights(true)).containsExactly(0, 0, 7, 7);
     }
 

@@ -79,9 +79,9 @@ class LeastConnectionsLoopTest {
     }
 
     @Test
-    void a_target_with_longer_lived_connections_ends_up_with_more_open_connections() {
-        // The first target's connections live 8 times as long, so equal weights would give it 8 times as many open
-        // connections. The least-connections algorithm reduces that ratio to 2.
+    void least_connections_partly_compensates_for_long_lived_connections() {
+        // Connections last 8 times as long on the first target as on the second. With round robin, the ratio of open
+        // connections would be 8:1. Least-connections must bring it down to 2:1.
         Simulation simulation = new Simulation(new double[] {1, 1}, true);
         for (int update = 0; update < 400; update++) {
             simulation.update(new SteadyTraffic(8, 1));

@@ -116,10 +116,10 @@ class MaglevTest {
 
     @Test
     void the_maglev_table_size_depends_on_the_weights() {
-        // choices() lists the possible table sizes, best first. The best size gives enough slots even to the target
-        // with the lowest weight. All sizes are prime, except that a single target needs only one slot.
+        // choices() lists the possible table sizes, best first. A single target needs only one slot.
         assertThat(TableSize.choices(new int[] {100})).containsExactly(1);
         assertThat(TableSize.choices(new int[] {50, 30, 20})).containsExactly(4099, 1021, 251);
+        // Uneven weights need a larger table, so that even the target with the lowest weight gets enough slots.
         assertThat(TableSize.choices(new int[] {1, 99}).getFirst()).isEqualTo(16411);
         assertThat(TableSize.choices(new int[] {1, 65535}).getFirst()).isEqualTo(655373);
         assertThat(TableSize.choices(IntStream.generate(() -> 7).limit(1000).toArray()))

@@ -143,7 +143,7 @@ class WeightsTest {
     }
 
     @Test
-    void slow_start_cannot_exclude_a_target() {
+    void slow_start_is_not_a_valid_reason_to_take_a_target_out_of_service() {
         assertThatThrownBy(() -> new Exclusion(Cause.RECOVERING, ""))
                 .hasMessage("'recovering' only lowers a weight and cannot be an exclusion");
     }

@@ -191,7 +191,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_timed_out_check_is_retried_during_network_recovery() {
+    void a_timed_out_check_is_retried_if_the_routes_changed_while_it_ran() {
         simulation.setResult(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
         simulation.setResult(OTHER, failed(CheckError.CONNECTION_REFUSED));
         simulation.prober.setTargets(twoProbes(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);
@@ -211,7 +211,7 @@ class HealthProberTest {
 
     @ParameterizedTest
     @CsvSource({"TIMEOUT, true", "NO_ROUTE, true", "TIMEOUT, false"})
-    void an_unanswered_health_check_gets_one_retry_right_after_a_local_link_outage(
+    void the_first_health_check_after_a_link_outage_is_retried_once_if_unanswered(
             CheckError error, boolean isTargetUp) {
         simulation.setResult(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
         simulation.prober.setTargets(oneProbe(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);

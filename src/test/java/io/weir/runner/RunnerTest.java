@@ -37,14 +37,14 @@ class RunnerTest {
 
     @Test
     void the_report_counts_all_failures_and_hides_the_output_of_passing_classes() throws Exception {
-        Report report = run("!#is_excluded_by_name", Crashing.class, Failing.class, Invalid.class, Passing.class);
+        Report report = run("!#the_runner_omits_this", Crashing.class, Failing.class, Invalid.class, Passing.class);
 
         assertThat(report.printSummary(true)).isFalse();
         assertThat(output.toString(StandardCharsets.UTF_8))
                 .contains("FAILED Crashing: the JVM exited with code 0", "output before the crash")
                 .contains("Failing > fails()", "AssertionError: wrong value", "IllegalStateException: cleanup failed")
-                .contains("SKIPPED RunnerTest$Passing > is_skipped(): needs a feature")
-                .contains("is_private()' must not be private")
+                .contains("SKIPPED RunnerTest$Passing > this_test_skips_itself(): needs a feature")
+                .contains("junit_rejects_a_private_test()' must not be private")
                 .doesNotContain("output without a line break")
                 .endsWith("\n1 passed, 4 failed, 1 skipped\n");
         assertThat(report.logFile(Passing.class)).content().contains("output without a line break");
@@ -52,11 +52,11 @@ class RunnerTest {
 
     @Test
     void a_test_run_fails_if_a_name_on_the_command_line_matches_no_test() throws Exception {
-        Report report = run("RunnerTest#passes+typo,RunnerTest$Typo,#is_excluded_by_tag", Passing.class);
+        Report report = run("RunnerTest#passes+typo,RunnerTest$Typo,#the_runner_excludes_slow_tests", Passing.class);
 
         assertThat(report.printSummary(true)).isFalse();
         assertThat(output.toString(StandardCharsets.UTF_8))
-                .contains("no test ran for 'RunnerTest#typo'", "'RunnerTest$Typo'", "'#is_excluded_by_tag'")
+                .contains("no test ran for 'RunnerTest#typo'", "'RunnerTest$Typo'", "'#the_runner_excludes_slow_tests'")
                 .doesNotContain("#passes")
                 .endsWith("\n1 passed, 0 failed, 0 skipped\n");
     }
@@ -192,7 +192,7 @@ class RunnerTest {
     @Tag("alone")
     static class Invalid {
         @Test
-        private void is_private() {}
+        private void junit_rejects_a_private_test() {}
     }
 
     @Tag("alone")
@@ -204,15 +204,15 @@ class RunnerTest {
         }
 
         @Test
-        void is_skipped() {
+        void this_test_skips_itself() {
             abort("needs a feature");
         }
 
         @Test
         @Tag("slow")
-        void is_excluded_by_tag() {}
+        void the_runner_excludes_slow_tests() {}
 
         @Test
-        void is_excluded_by_name() {}
+        void the_runner_omits_this() {}
     }
 }

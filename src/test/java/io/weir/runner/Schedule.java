@@ -39,8 +39,8 @@ final class Schedule {
         if (hasTag(type, "lab")) {
             return SLOWEST.size();
         }
-        // Queue the cluster tests directly after the lab tests. Cluster tests wait for gossip timers, so they would
-        // leave the CPUs idle if they ran last.
+        // Cluster tests mostly wait for gossip timers. Start them early, right after the lab tests, so that other tests
+        // can use the CPUs meanwhile.
         return SLOWEST.size() + (type.getName().startsWith("io.weir.cluster.") ? 1 : 2);
     }
 
@@ -50,8 +50,8 @@ final class Schedule {
     }
 
     /**
-     * Takes the last test class from the queue, unless it is a lab test. One worker JVM gets all its tests this way,
-     * because running lab tests in every JVM would overload a small machine.
+     * Takes a test class for the one worker JVM that runs no lab tests. (Running lab tests in every JVM would overload
+     * a small machine.) The other tests are at the back of the queue.
      */
     synchronized Optional<Class<?>> takeFromBack() {
         return Optional.ofNullable(queue.peekLast())

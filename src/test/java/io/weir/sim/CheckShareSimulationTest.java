@@ -130,7 +130,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_manual_health_report_outlives_the_reporting_node() {
+    void manually_marking_a_target_unhealthy_survives_a_node_failure() {
         Seed.runCases(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.randomTarget();
@@ -143,6 +143,7 @@ class CheckShareSimulationTest {
             cluster.world().run(TARGET_DETECTION_MS);
             assertThat(cluster.nodes()).noneMatch(node -> node.isHealthy(target));
 
+            // Kill the node on which the target was marked unhealthy. The other nodes must keep that status.
             cluster.world().kill(reporter);
             cluster.world().run(NODE_DETECTION_MS + TARGET_DETECTION_MS);
             assertThat(cluster.nodes()).noneMatch(node -> node.isHealthy(target));

@@ -76,8 +76,8 @@ final class Client implements Runnable {
         int connectTimeoutMs = plan.isDenied()
                 ? DENIED_TIMEOUT_MS
                 : plan.service().has(Feature.SMALL_BACKLOG) ? LONG_TIMEOUT_MS : CONNECT_TIMEOUT_MS;
-        // Send the first messages in one TCP segment. A SYN cookie is valid only for the first segment, so the server
-        // would reset the connection if a second segment arrived without the first.
+        // Combine the first messages into one TCP segment, to avoid a spurious reset. A server that uses SYN cookies
+        // can validate only the client's first segment. If that segment were lost, a second one would get an RST.
         ByteArrayOutputStream firstSegment = new ByteArrayOutputStream();
         plan.opening().serverName().map(ClientHello::of).ifPresent(firstSegment::writeBytes);
         firstSegment.writeBytes(new byte[] {Server.OPEN, (byte) (connection.id >> 8), (byte) connection.id});

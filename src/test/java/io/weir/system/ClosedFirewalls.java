@@ -49,12 +49,12 @@ record ClosedFirewalls(Site site, Traffic traffic) {
     }
 
     /**
-     * Whether this service can be used to test the alert {@code connections_fail}. The alert covers only servers that
-     * are in service, so the servers must keep passing health checks while their firewalls reject clients.
+     * Whether Weir will raise the alert {@code connections_fail} when this service's servers reject clients with RSTs.
      */
     private static boolean isReportable(Service service) {
-        // Weir raises the alert when servers answer with RSTs. That rules out DSR, where RSTs bypass Weir, and port
-        // ranges, where Weir ignores RSTs.
+        // The alert has two requirements:
+        // - Weir must count the RSTs. With DSR it never sees them, and with a port range it ignores them.
+        // - The servers must stay in service: their health checks must pass, and no circuit breaker may open.
         return Stream.of(Feature.DSR, Feature.PORT_RANGE, Feature.CIRCUIT_BREAKER, Feature.SERVERS_ON_NODES)
                         .noneMatch(service::has)
                 && (!service.has(Feature.BGP) || service.has(Feature.SOURCE_NETWORKS));

@@ -266,14 +266,14 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
         return route.servers.stream()
                 .filter(server -> server != REMOVED_SERVER || version != Version.SERVER_REMOVED)
                 .flatMap(server -> TargetFiles.containsServer(service, route, server)
-                        // The route's servers share one target file, so emit the file for only one of them. Avoid
-                        // server 1, which the test may remove.
                         ? Stream.of(target(
                                         service,
                                         proxy,
                                         route,
                                         server,
                                         service.targetFamilies().getFirst()))
+                                // The servers share one target file, which the configuration must name only once. Let
+                                // server 0 or 2 stand for the file, because the test may remove server 1.
                                 .filter(_ -> server == (route == Route.BY_SOURCE ? 2 : 0))
                         : service.targetFamilies().stream()
                                 .map(family -> target(service, proxy, route, server, family)))

@@ -23,8 +23,8 @@ import java.util.concurrent.locks.LockSupport;
 final class DatagramClient implements Runnable {
 
     /**
-     * Enough requests to reach every server when each datagram is balanced separately. A server's share is at least
-     * 1/11, so the chance of missing that server is below 1e-8.
+     * The number of requests to send to a {@code :per-datagram} listener. The test expects every server to get at least
+     * one. Even for a server with only 1/11 of the weight, the chance of getting none is below 1e-8.
      */
     static final int PER_DATAGRAM_REQUESTS = 200;
 

@@ -221,11 +221,13 @@ enum Feature {
             // DSR does not support these features. For example, replies bypass Weir, so it would never see a server's
             // RST.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
-            // When both nodes have the VIP, packets that a node sends to the VIP never reach the other node.
+            // Clients and servers on a node may need to reach the other node through the VIP. That is impossible with
+            // two masters, because each node treats the VIP as its own address.
             case TWO_MASTERS -> List.of(SERVERS_ON_NODES, CLIENTS_ON_NODES);
-            // These two features together can hang a connection, even without Weir. A server with a full backlog may
-            // drop the final ACK of a SYN cookie handshake. The client would then wait forever for the server to send
-            // first.
+            // This combination can deadlock, even without Weir:
+            // 1. The server's backlog is full, so the server drops the last ACK of a handshake.
+            // 2. With SYN cookies, the server has no record of the connection, so it retransmits nothing.
+            // 3. The client considers itself connected, and waits forever for the server's greeting.
             case SMALL_BACKLOG -> List.of(SERVER_SPEAKS_FIRST);
             case STORED_PERSISTENCE -> List.of(SNI, HASHED_PERSISTENCE);
             // CLIENTS_ON_NODES makes Weir listen on the loopback interface, which does not support native XDP.
@@ -237,8 +239,9 @@ enum Feature {
             // A target from a file or an SRV record has a single port, so it cannot serve a port range.
             case TARGET_FILES -> List.of(PORT_RANGE, TARGETS_FROM_SRV);
             case TARGETS_FROM_SRV -> List.of(PORT_RANGE, HOST_NAMES);
-            // Weir rejects an address hook together with BGP. The hook also installs static neighbour entries, which
-            // would break the ARP-based TWO_MASTERS test.
+            // ADDRESS_HOOK cannot be combined with these features:
+            // - BGP: Weir refuses such a configuration.
+            // - TWO_MASTERS: that test relies on ARP, but the hook script replaces ARP with static neighbour entries.
             case ADDRESS_HOOK -> List.of(BGP, TWO_MASTERS);
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);

@@ -24,8 +24,10 @@ class HistoryCheckerTest {
     private final History history = new History();
 
     /**
-     * A sticky client connects twice, and reaches two different servers. The first two columns say when each connection
-     * reaches its server, in seconds relative to the start of a drain.
+     * Session persistence must keep a client on one server, but a drain may move the client. In each row, a client's
+     * two connections reach different servers. This is a violation only if both arrive before the drain.
+     *
+     * <p>The numbers are the two arrival times in seconds. The drain starts at time 0.
      */
     @ParameterizedTest(name = "served at {0} s and {1} s")
     @CsvSource({"-0.9, -0.6, true", "-0.9, 0.5, false", "2.0, -0.6, false"})

@@ -61,8 +61,8 @@ final class Network {
         clients = lab.host("clients");
         connectClients();
         nets().forEach(net -> connectToSwitch(router, "router", "eth" + net, Address.router(net)));
-        // ECMP must keep each connection on one node. The usual L4 hash policy (1) is not stable on veth devices, so
-        // list the hash fields explicitly.
+        // Make ECMP hash the 5-tuple (fields 0x37), so that all packets of a connection reach the same node. The usual
+        // setting, fib_multipath_hash_policy=1, does not guarantee this on veth devices.
         router.run("sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1"
                 + " net.ipv4.fib_multipath_hash_policy=3 net.ipv4.fib_multipath_hash_fields=0x37"
                 + " net.ipv6.fib_multipath_hash_policy=3 net.ipv6.fib_multipath_hash_fields=0x37");
@@ -234,12 +234,7 @@ final class Network {
         return net == Address.BACK ? "eth1" : "eth0";
     }
 
-    /**
-     * Disconnects a node from the switches, as in a power failure.
-     *
-     * <p>The cluster link goes down first. If the client link went down first, the node could report a connection reset
-     * to its peers, but fail to deliver the RST to the client.
-     */
+    /** Disconnects a node from the switches, as in a power failure. */
     void unplug(int node) {
         changeLinks(node, "ip link set %s down");
     }
@@ -253,6 +248,8 @@ final class Network {
     }
 
     private void changeLinks(int node, String command) {
+        // Go in reverse order, to cut the node off from its peers first and from the clients last. Otherwise the node
+        // could tell its peers that it has reset a connection, although the client never got the RST.
         switchHost.run(nets().reversed().stream()
                 .map(net -> command.formatted("lb" + node + "-" + net))
                 .collect(Collectors.joining("\n")));
@@ -273,8 +270,10 @@ final class Network {
     }
 
     /**
-     * Delays SYN-ACKs by congesting the link to the clients for 0.4 s. The delay keeps the server's accept queue from
-     * filling up while a burst of SYNs arrives. With a full accept queue, the server would drop the remaining SYNs.
+     * Congests the link to the clients for 0.4 s, so that a server answers every SYN of a burst.
+     *
+     * <p>A server drops SYNs once completed handshakes have filled its accept queue. The congestion delays the
+     * SYN-ACKs, so the SYNs all arrive before any handshake completes.
      */
     private static Void fillQueue() throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {

@@ -146,9 +146,10 @@ record NodeEvents(Site site, History history) {
             Node secondMaster = vrrp.backup();
             vrrp.claimAddresses(secondMaster);
             history.log(secondMaster + " takes the VIPs too");
-            // Try to make clients and servers use different masters. So far they all use secondMaster, because it
-            // announced the VIPs last. Force one of the two groups to repeat ARP, which the first master may answer.
+            // Check that clients and servers keep using the same master, even if some of them send a new ARP request.
+            // Only secondMaster should answer such a request, because it announced the VIPs last.
             site.network
+                    // The seed decides whether the server side or the client side sends the requests.
                     .neighbours(site.scenario.seed() % 2 == 0)
                     .forEach(host -> vrrp.expireNeighbourEntries(host, secondMaster));
             restoreOneMaster = () -> vrrp.yieldTo(secondMaster);

@@ -200,12 +200,11 @@ final class RebalanceEvent {
         rebalance(node, service, proxy, attemptsLeft - 1);
     }
 
-    /**
-     * Returns this test's open connections to the proxy that were established before {@code time}. A connection is left
-     * out if it might bypass the VRRP master, because the master would not count it.
-     */
+    /** Returns the test connections that were established before {@code time} and are still open. */
     private List<Connection> openSince(double time, String proxy) {
         return extraConnections.stream()
+                // A node counts only the connections that pass through it. So keep only the connections that are
+                // certain to pass through the VRRP master.
                 .filter(connection -> !site.steering.usesAllNodes()
                         && site.nodeOf(connection.plan.client()).isEmpty())
                 .filter(connection -> connection.plan.proxy().equals(proxy) && connection.servedAt < time)

@@ -59,14 +59,15 @@ record Scenario(
     }
 
     /**
-     * Randomly adds options that the last Weir release does not support. Call this last, because drawing random numbers
-     * here would change all later choices for the same seed.
+     * Randomly adds options that the last Weir release does not support.
+     *
+     * <p>Call this after all other uses of {@code random}, so that existing seeds keep producing the same scenarios.
      */
     private static Service withNewerOptions(Service service, Random random, long seed) {
         Set<Feature> serviceFeatures = EnumSet.copyOf(service.features());
         for (Feature option : Kind.NEWER_OPTION.features()) {
-            // Existing seeds must keep producing the same scenarios. So options declared after SOURCE_NETWORKS use
-            // their own random generators, and leave the shared generator untouched.
+            // Adding an option to Feature must not change the other choices that a seed produces. So each recent option
+            // (any after SOURCE_NETWORKS) has its own random generator.
             Random generator = option.compareTo(Feature.SOURCE_NETWORKS) > 0
                     ? Seed.random(Objects.hash(seed, service.number(), option.name()))
                     : random;

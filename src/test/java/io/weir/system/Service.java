@@ -155,11 +155,10 @@ record Service(int number, Set<Feature> features) {
         return has(PROXY_V1) || has(PROXY_V2);
     }
 
-    /**
-     * Whether the configuration lists NAT source addresses. Some setups with IPv4/IPv6 translation need such a list.
-     * Without it, Weir would use the node's own address, and connections would not survive a failover.
-     */
+    /** Whether the service's configuration lists its NAT source addresses explicitly. */
     boolean listsSourceAddresses() {
+        // Connections survive a failover only if their NAT source address moves to the new master. In some IPv4/IPv6
+        // translation setups, Weir defaults to the node's own address, which does not move. Those setups need a list.
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());
     }
 

@@ -80,9 +80,6 @@ record TargetFiles(Site site) {
     /**
      * Runs {@code event} while the target files are missing. The nodes must keep the last target list that they read,
      * even across a restart.
-     *
-     * <p>This method first removes one server from the files, to expose a node that reverts to its initial list. It
-     * skips that step for services with a backup server, because the removal could activate the backup.
      */
     void runWithFilesMissing(Runnable event) {
         if (services().isEmpty()) {
@@ -90,12 +87,15 @@ record TargetFiles(Site site) {
             return;
         }
         History history = site.history;
+        // Leave services with a backup server unchanged, because removing a server could activate the backup.
         List<Service> changedServices = services().stream()
                 .filter(service -> !service.has(Feature.BACKUP))
                 .toList();
         Predicate<Connection> isChanging = connection -> changedServices.contains(connection.plan.service());
         Predicate<Connection> isReset =
                 isChanging.and(connection -> connection.plan.service().has(Feature.RESET_UNHEALTHY));
+        // First remove a server from the files. If a node wrongly reverts to its initial target list, the test will see
+        // that server get connections again.
         history.log("remove server " + REMOVED_SERVER + " from the target files, then delete the files");
         Period changePeriod = history.begin(
                 Rule.POOL_CHANGES,

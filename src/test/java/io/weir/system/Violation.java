@@ -56,8 +56,8 @@ final class Violation extends RuntimeException {
         void await(Duration timeout, Supplier<Optional<String>> problem) {
             long deadline = System.nanoTime() + timeout.toNanos();
             while (true) {
-                // Check the deadline before polling, not after. This way, the test fails only if a poll that began
-                // after the deadline still finds the problem.
+                // Always poll once more after the deadline. A slow poll that began earlier could report a problem that
+                // has since gone away.
                 boolean isLastAttempt = System.nanoTime() > deadline;
                 Optional<String> message = problem.get();
                 if (message.isEmpty()) {

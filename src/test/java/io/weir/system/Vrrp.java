@@ -84,17 +84,19 @@ final class Vrrp implements Steering {
     }
 
     /**
-     * Makes a host resolve the VIPs again, by deleting its neighbour entries for them. First waits until those entries
-     * point to {@code announcer}.
+     * Makes a host look up the MAC addresses of the VIPs again.
      *
-     * <p>Avoid "ip neighbour flush": it can delete an entry twice, which makes the host repeat its ARP request. In a
-     * split brain, both VRRP masters answer a repeated request, so the host could learn the wrong MAC.
+     * @param announcer the node that announced the VIPs last. This method first waits for its announcements to arrive
      */
     void expireNeighbourEntries(Host host, Node announcer) {
         String links = announcer.host().ip("link show");
         Await.until(
                 host.role() + " has received the announcements of " + announcer,
                 () -> neighbourEntries(host).allMatch(entry -> links.contains(entry.group("mac"))));
+        // The host must send only one ARP request per VIP. In a split brain, Weir lets just one master answer a first
+        // request, but both masters may answer a second request.
+        //
+        // So delete the entries one by one. "ip neighbour flush" can delete an entry twice, causing a second request.
         host.ip(neighbourEntries(host)
                 .map(entry -> "neighbour delete " + entry.group("address") + " dev " + entry.group("device"))
                 .toArray(String[]::new));

@@ -18,9 +18,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A chromedriver process, controlled over HTTP. It runs in its own PID namespace, together with the browsers that it
- * starts. The namespace's init process reads a pipe from this JVM. When the JVM ends for any reason, the pipe closes,
- * init exits, and the kernel kills the other processes.
+ * A chromedriver process, controlled over HTTP. Neither it nor its browsers can outlive this JVM, because they run in
+ * their own PID namespace:
+ *
+ * <ol>
+ * <li>When the JVM ends for any reason, its pipe to the namespace's init process closes.
+ * <li>The init process reads EOF and exits.
+ * <li>The kernel kills all other processes in the namespace.
+ * </ol>
  */
 public final class Chromedriver implements AutoCloseable {
 

@@ -12,9 +12,10 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Tracks the HTTP connections of a weir command that runs inside the test's JVM, and closes them when the command ends.
- * Otherwise the JDK would reuse a connection for the next request to 127.0.0.1, even if that request is meant for
- * another network namespace.
+ * Keeps HTTP requests from reaching the wrong node when weir commands run inside the test's JVM.
+ *
+ * <p>Each node listens on 127.0.0.1 in its own network namespace. The JDK's keep-alive cache ignores namespaces, so it
+ * could reuse a connection to another node. This class therefore closes a command's connections when the command ends.
  */
 final class CommandConnections {
 

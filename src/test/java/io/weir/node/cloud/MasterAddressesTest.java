@@ -60,7 +60,7 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_node_with_mixed_vrrp_roles_claims_only_locally_assigned_vips() {
+    void a_node_that_is_both_master_and_backup_claims_only_the_vips_on_its_interfaces() {
         isVrrpRunning = true;
         roles = Map.of("one", new Master(1), "other", new Backup(1));
         assertThat(claimedAddresses(FIFO_SETTING)).containsExactly(ASSIGNED_VIP);

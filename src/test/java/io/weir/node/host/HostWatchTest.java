@@ -125,8 +125,8 @@ class HostWatchTest {
             EngineOperations operations =
                     new EngineOperations(engine, (IdleProbes) _ -> List.of(), () -> {}, watch::awaitInterfaces);
             operations.apply(listeningOn("front"));
-            // HostWatch pauses after it reports a network change. Create several interfaces in quick succession, so
-            // that a listener is configured before HostWatch has reported its interface.
+            // HostWatch rate-limits its updates, so Weir's list of interfaces can lag behind the kernel's. Provoke that
+            // lag by creating several interfaces quickly. Weir must accept a listener on each one anyway.
             for (String name : List.of("new0", "new1", "new2")) {
                 namespaces.run("lb", "ip link add " + name + " type veth");
                 NetworkNamespace.run(namespaces.path("lb"), () -> {

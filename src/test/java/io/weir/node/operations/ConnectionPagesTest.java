@@ -138,8 +138,8 @@ class ConnectionPagesTest {
     }
 
     /**
-     * Returns a random address and port, built from the numbers -1, 0 and 1. These numbers sort differently as signed
-     * and as unsigned values, so they expose a wrong comparison.
+     * Returns a random address and port that expose signedness bugs in sorting. Each field is -1, 0 or 1. The value -1
+     * sorts first if it is compared as signed, but last if it is compared as unsigned.
      */
     private static Flow.Peer randomPeer(RandomGenerator random, boolean isV6) {
         IpAddress address = isV6

@@ -56,8 +56,8 @@ class FlowEventAdapterTest {
     }
 
     /**
-     * The flow table stores the target fe80::2%eth0 as fe80::2. Replicated events must use the same form. Otherwise an
-     * event and its table entry would look like two different flows.
+     * The flow table stores addresses without their IPv6 zone (the "%eth0" in fe80::2%eth0). Flow events must omit the
+     * zone too, or replication would treat one flow as two.
      */
     @Test
     void a_flow_is_replicated_without_the_ipv6_zone_of_its_target() {

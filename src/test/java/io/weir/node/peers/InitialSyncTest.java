@@ -78,7 +78,8 @@ class InitialSyncTest {
     }
 
     @Test
-    void the_initial_sync_waits_up_to_90_seconds_for_peers_to_take_over_the_flows_of_a_dead_node() {
+    void orphaned_flows_delay_the_initial_sync_by_at_most_90_seconds() {
+        // A flow is orphaned if its node has died and no peer has taken it over yet.
         InitialSync sync =
                 new InitialSync(false, () -> nowNanos, Optional::empty, () -> Optional.of("orphans"), () -> 0);
         assertThat(sync.blocker()).isPresent();

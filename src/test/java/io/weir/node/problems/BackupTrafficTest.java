@@ -41,7 +41,7 @@ class BackupTrafficTest {
 
     @Test
     void a_vrrp_backup_warns_if_it_forwards_replies_from_a_remote_target() {
-        // A local target causes no warning.
+        // Replies from a target on this host always pass through this node, so they are no reason to warn.
         assertThat(problemsAfterRepliesFrom(Hosts.HOST_ADDRESS)).isEmpty();
         assertThat(problemsAfterRepliesFrom("10.0.0.1")).hasSize(1);
     }
@@ -88,8 +88,9 @@ class BackupTrafficTest {
     }
 
     @Test
-    void a_vrrp_master_warns_about_traffic_to_an_unassigned_vip_only_if_the_vip_is_on_link() {
-        // Simulate traffic to two VIPs that are not assigned to this host: one on-link and one routed.
+    void a_node_that_is_both_master_and_backup_warns_about_misdirected_traffic() {
+        // The node is master of VRRP instance "a" and backup of "b". It gets traffic for two VIPs that it does not
+        // hold.
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         reportedVipsAt(10);
         counts.putConnections(0, TARGET_INDEX, 1, 0);

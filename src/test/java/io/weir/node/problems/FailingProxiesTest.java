@@ -108,6 +108,7 @@ class FailingProxiesTest {
     @Test
     void a_syn_flood_raises_no_alert_if_a_target_still_answers() {
         problemsAt(0);
+        // INCOMPLETE means that the target answered a SYN, but the client never finished the handshake.
         recordFailures(1, Failure.INCOMPLETE, 1);
         recordFailures(100, Failure.UNANSWERED, 2);
         assertThat(problemsAt(35)).isEmpty();
@@ -213,10 +214,7 @@ class FailingProxiesTest {
         assertThat(problemsAt(2)).isEmpty();
     }
 
-    /**
-     * The alert about a failing proxy ends when the counters show a successful connection. With 16,000 targets, Weir
-     * reads the counters only every 8 seconds, so the alert ends at second 8.
-     */
+    /** With 16,000 targets, Weir reads the connection counters only every 8 seconds. */
     @Test
     void connection_counters_are_read_less_often_if_there_are_many_targets() {
         for (int target = 1; target <= 16_000; target++) {
@@ -224,6 +222,7 @@ class FailingProxiesTest {
         }
         problemsAt(0);
         recordFailures(3, Failure.REFUSED, 1);
+        // A connection succeeds. That clears the alert, but only when Weir next reads the counters.
         counts.putConnections(WEB, 1, 2, 0);
         assertThat(problemsAt(7)).hasSize(1);
         assertThat(problemsAt(8)).isEmpty();

@@ -100,15 +100,14 @@ class MissingVipsTest {
         assertThat(poll(WITH_VRRP, roles, host())).containsExactly(ROUTED_VIP + " unready");
     }
 
-    /**
-     * The node must also become unready, unless its VRRP role changed during the restart. In that case, keepalived may
-     * have removed the VIP on purpose. {@code Master(3)} simulates such a role change.
-     */
     @Test
     void a_VIP_that_disappears_while_weir_restarts_is_reported_as_lost() {
         poll(WITH_VRRP, Map.of("clients", MASTER), host(VIP, ROUTED_VIP));
+        // Weir restarts. The node is still master but its VIP is gone, so the node must become unready.
         start(true);
         assertThat(poll(WITH_VRRP, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
+        // This time the VRRP role changes during the restart: Master(3) has a newer timestamp. keepalived may have
+        // removed the VIP on purpose, so the node stays ready.
         start(true);
         assertThat(poll(WITH_VRRP, Map.of("clients", new VipRole.Master(3)), host()))
                 .containsExactly(VIP);
@@ -133,10 +132,11 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_node_without_a_vrrp_role_reports_a_VIP_that_no_host_holds() {
+    void a_VIP_is_reported_as_missing_if_no_host_holds_it() {
         unclaimedVips = Set.of(IpAddress.parse(VIP));
         assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .containsExactly(VIP);
+        // A node that knows that it is a VRRP backup does not report the VIP.
         assertThat(poll(WITH_VRRP, Map.of("clients", BACKUP), host())).isEmpty();
     }
 

@@ -87,12 +87,12 @@ class RebalanceTest extends RebalanceFixture {
 
     @Test
     void a_rebalance_is_rate_limited_and_resets_the_longest_idle_connections_first() {
-        // The limit is 10 resets per second, so expect 5 resets after 500 ms. Bursts are capped at 10 resets, so the
-        // step at 20 s raises the total only to 15.
         openConnections(90, 0, 0);
+        // Allow 10 resets per second. step() takes the time in milliseconds, and reset() is the total so far.
         RunningRebalance rebalance = fixture.rebalancer.start("web", 10, 1000);
         assertThat(rebalance.step(0).reset()).isZero();
         assertThat(rebalance.step(500).reset()).isEqualTo(5);
+        // Even after a long pause, one step resets at most 10 more connections.
         assertThat(rebalance.step(20_000).reset()).isEqualTo(15);
         assertThat(flows(1)).hasSize(75).allMatch(flow -> flow.idle().toSeconds() < 75);
     }

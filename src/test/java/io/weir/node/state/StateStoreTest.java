@@ -240,7 +240,10 @@ class StateStoreTest {
     })
     void a_drain_is_restored_only_by_the_weir_instance_that_saved_it(
             String bootId, String file, boolean isAdopted, boolean isRestored) {
-        // Drain a target, then restart Weir with this row's boot id and configuration file.
+        // Several Weir instances can share a host. An instance treats a state file as its own in any of these cases:
+        // - It has taken over the running data path (isAdopted).
+        // - The host has rebooted since the file was written.
+        // - The state file names this instance's configuration file.
         new Node(RESTART, tenTargets(Settings.DEFAULT)).drain(1);
 
         Node node = new Node(new StateFile.Origin(bootId, file, isAdopted), tenTargets(Settings.DEFAULT));

@@ -166,6 +166,7 @@ class VipWatchTest {
 
     @Test
     void an_inferred_vrrp_role_is_saved_only_after_keepalived_confirms_it() throws Exception {
+        // Until keepalived reports the VRRP role through its FIFO, Weir has to guess the role.
         inferredRoles = Optional.of(Map.of("clients", VipRole.Told.MASTER));
         try (VipWatch watch = startWatch();
                 FileChannel keepalived = openFifo()) {

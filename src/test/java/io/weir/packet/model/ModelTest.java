@@ -178,8 +178,8 @@ class ModelTest {
     }
 
     /**
-     * Whether the frame has a link-local, multicast or loopback IPv6 address. The test skips such frames because their
-     * result is unpredictable: the data path forwards them only if a next hop happens to be cached.
+     * Whether the frame has a link-local, multicast or loopback IPv6 address. The test skips such frames: whether Weir
+     * forwards them depends on its next-hop cache, which the model does not simulate.
      */
     private static boolean isScoped(byte[] frame) {
         ParsedPacket packet = new ParsedPacket(frame);

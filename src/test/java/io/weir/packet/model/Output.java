@@ -21,11 +21,10 @@ final class Output {
         this.state = state;
     }
 
-    /**
-     * Models the reverse path check: a reply must arrive on the interface that leads back to its sender. VLAN-tagged
-     * replies from the test VLAN are exempt, because Weir cannot tell which VLAN device will receive them.
-     */
+    /** Whether a reply passes the reverse path check: it must arrive on the interface that leads back to its sender. */
     boolean isFromTarget(Hook hook, Side side, ParsedPacket packet) {
+        // A tagged frame reaches Weir before the kernel assigns it to a VLAN device, so its final interface is still
+        // unknown. Accept the frame if its sender is in the test VLAN.
         boolean isDeviceUnknown = packet.tagged && hook != Hook.EGRESS && RouteModel.mayBeTagged(packet.source);
         if (isDeviceUnknown || RouteModel.usesInterface(packet.source, side)) {
             return true;
@@ -40,8 +39,8 @@ final class Output {
      * <p>The model assumes that this host does not have the VIP. The real BPF program checks that.
      */
     static boolean isLeftToPeer(Hook hook, ParsedPacket packet, Flow flow) {
-        // The server runs on this host, but a peer owns the flow. If the reply is routed through a gateway, assume that
-        // the gateway is that peer.
+        // A peer has forwarded this connection to a server on this host. The server's reply is now leaving through a
+        // gateway. Weir assumes that this gateway is the peer.
         return hook == Hook.EGRESS
                 && flow.state == State.SHADOWED
                 && packet.source.equals(Role.LOCAL_TARGET.address(packet.family))

@@ -7,8 +7,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Token buckets for rate limits. One connection costs {@code Setup.HZ} tokens, so that the refill per jiffy is a whole
- * number of tokens.
+ * Models the token buckets of the rate limits.
+ *
+ * <p>Token counts are fixed-point numbers, scaled by {@code Setup.HZ}. This avoids rounding errors, because each jiffy
+ * adds only a fraction of a token.
  */
 final class TokenBucketModel<T> {
 
@@ -16,14 +18,12 @@ final class TokenBucketModel<T> {
 
     private final Map<T, Level> levels = new HashMap<>();
 
-    /**
-     * Whether the rate limit allows a new flow. Takes a token only if the limit counts connection attempts, rather than
-     * completed handshakes.
-     */
+    /** Whether the rate limit allows a new flow. */
     boolean allowsNewFlow(T key, Optional<Rate> limit, boolean isTcp, long now) {
         if (limit.isEmpty() || limit.get().count() == Rate.Count.ATTEMPTS) {
             return take(key, limit, now);
         }
+        // This limit counts only completed handshakes. Take no token yet: chargeHandshake() does that later.
         return !isTcp || tokensLeft(key, limit.get(), now) >= Setup.HZ;
     }
 
