@@ -83,8 +83,8 @@ final class Weir {
     /** Makes Weir flush its cached routes and MTUs, and waits until it has done so. */
     void awaitFreshNextHops() {
         long before = setting("generation");
-        // Weir flushes the cache on every route change, so add and delete a dummy route. Without this, we might wait
-        // for a flush that has already happened.
+        // Add and delete a dummy route to trigger a flush. The caller's own network change is not enough, because Weir
+        // may have handled that change already.
         host.ip("route add blackhole 203.0.113.254", "route del blackhole 203.0.113.254");
         Await.until("the cached next hops are discarded", () -> setting("generation") != before);
     }

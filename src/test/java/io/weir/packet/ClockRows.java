@@ -13,7 +13,7 @@ import java.util.List;
  * Checks that a table entry does not expire if its timestamp is slightly in the future.
  *
  * <p>Such timestamps occur because the clocks of two CPUs can differ by one tick. The entry's age is then negative, and
- * would look like 49 days if read as an unsigned number. The tests exaggerate the skew to two seconds.
+ * would look like 49 days as an unsigned 32-bit number. The tests exaggerate the skew to two seconds.
  */
 final class ClockRows {
 

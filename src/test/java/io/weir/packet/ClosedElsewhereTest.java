@@ -91,7 +91,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
         runReplicating(family, script -> {
             script.handshake();
             script.sendRequest(script.tcp(CLIENT, VIP, FIN | ACK));
-            // The peer reports a FIN for an earlier connection, which used the same ports 100 seconds ago. That FIN
+            // The peer reports a FIN for a different connection, which began 100 s earlier on the same ports. That FIN
             // must not close the current connection.
             receivePeerReport(script, peerFlow(script), TARGET_FIN);
             assertFlow(script, State.ESTABLISHED, CLIENT_FIN);
@@ -115,7 +115,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_gets_keepalive_probes_if_the_client_closes_it_before_it_is_replicated(Family family) {
+    void a_flow_gets_keepalive_probes_if_the_client_closes_before_the_replica_arrives(Family family) {
         for (int closeFlags : new int[] {RST, FIN | ACK}) {
             runReplicating(family, script -> {
                 script.path()

@@ -208,7 +208,7 @@ record CrossFamilyConnection(PacketScript script, int clientPort, Role target, R
 
         /** Sends a packet that Weir cannot forward, such as an oversized packet. */
         Step sendUndeliverable(Packet packet) {
-            // A target's traffic counters include undeliverable packets, so expect them to increase.
+            // Weir counts a packet before trying to forward it, so expect the target's counters to increase.
             return send(packet)
                     .counting(connection.target, isClient ? Count.PACKETS_FORWARD : Count.PACKETS_REPLY)
                     .counting(

@@ -278,8 +278,8 @@ final class ForwardRows {
                     script.handshake();
                     Packet data = change.apply(script.tcp(CLIENT, VIP, ACK));
                     script.fromClient(data).rewritten(reason, data.withDestination(TARGET));
-                    // Weir must pass the reply on unchanged, and translate it only at egress. A translated reply comes
-                    // from the VIP, a local address, so at ingress the kernel would drop it as spoofed.
+                    // Unlike the request, the reply must stay untranslated until egress. Translation sets its source to
+                    // the VIP, and the kernel drops incoming packets that have a local source address.
                     script.fromTarget(change.apply(script.tcp(TARGET, CLIENT, ACK)))
                             .passed(Reason.REPLY_BY_STACK);
                     assertThat(script.flow(CLIENT, VIP, Transport.TCP)).isPresent();

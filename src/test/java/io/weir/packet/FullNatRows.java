@@ -179,8 +179,8 @@ final class FullNatRows {
                             SnatConnection.defaults(script).withClient(TARGET).fromPort(40_000);
                     selfConnection.sendSyn();
                     Packet synAck = selfConnection.reply(script.synAck(TARGET, TARGET));
-                    // sent() assumes that any packet addressed to a target is a request. Here TARGET connects to
-                    // itself, so that is wrong for the SYN-ACK. Correct the expected counters to show a reply.
+                    // TARGET connects to itself here, so this reply is addressed to a target. sent() mistakes such a
+                    // packet for a request. Move the expected counts from the request counters to the reply counters.
                     int bytes = synAck.ipBytes().length;
                     script.fromTarget(synAck)
                             .counting(TARGET, Count.PACKETS_FORWARD, -1)
@@ -339,8 +339,8 @@ final class FullNatRows {
     }
 
     /**
-     * Sends a client's packet, and expects the target's traffic counters to increase. These counters also include
-     * packets that Weir then fails to forward.
+     * Sends a client's packet, and expects the target's traffic counters to increase. Weir counts a packet before it
+     * looks up the route. So the counters increase even if Weir cannot forward the packet.
      */
     static Step sendCounted(PacketScript script, Packet packet, Role target) {
         return script.fromClient(packet)

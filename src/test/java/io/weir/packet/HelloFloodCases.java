@@ -80,7 +80,7 @@ abstract class HelloFloodCases extends HelloFixture {
 
     @Test
     void a_connection_is_reset_if_its_partial_client_hello_was_evicted() {
-        // Weir buffers incomplete ClientHellos in a table, and evicts the oldest when the table is full. The evicted
+        // Weir buffers incomplete ClientHellos in a hash table. A full bucket evicts its oldest entry. The evicted
         // bytes are lost, so Weir cannot forward them to a target.
         runCases(1, random -> {
             SniConnection partial = new SniConnection(script);

@@ -128,8 +128,8 @@ final class LateReplicaRows {
     }
 
     /**
-     * Enables replication. The data path then waits for a peer to replicate an unknown connection, and tracks such
-     * connections in the map "failure_marks".
+     * Enables replication. When a packet of an unknown connection arrives, the data path then waits for a peer to
+     * replicate that connection. The map "failure_marks" tracks the waiting connections.
      *
      * @param ageSeconds 0 to start with that map full of fresh entries, or 2 to start with all its entries expired
      */

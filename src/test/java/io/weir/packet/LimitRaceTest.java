@@ -53,8 +53,8 @@ class LimitRaceTest extends PacketNamespaceTest {
             byte[] frame = Packet.between(Family.V4, Role.CLIENT, Role.VIP, syn).frame();
             long deadline = System.nanoTime() + TIMEOUT.toNanos();
             TestRun singleRun = TestRun.skb(frame, ifindex, ifindex);
-            // Keep both CPUs inside the BPF program as much as possible, by running it many times per system call. The
-            // race under test occurs only if the clock ticks while both CPUs are in the program.
+            // The two CPUs can race on the rate limit only if the clock ticks while both are in the BPF program. To
+            // make that likely, run the program many times per system call.
             TestRun repeatedRun =
                     new TestRun(frame, singleRun.context(), singleRun.outputBytes(), REPEATS, singleRun.flags());
             while (Arrays.equals(repeatedRun.run(program).packet(), frame)) {

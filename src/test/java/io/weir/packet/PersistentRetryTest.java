@@ -32,7 +32,7 @@ class PersistentRetryTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(names = {"OTHER_TARGET", "THIRD_TARGET"})
-    void a_retried_syn_goes_to_the_target_that_its_sticky_client_used_last(Role newTarget) {
+    void session_persistence_sends_a_retried_syn_to_the_most_recent_target(Role newTarget) {
         run(Family.V4, script -> {
             openToSilentTarget(script);
             PoolRows.setPool(script, options(), newTarget);

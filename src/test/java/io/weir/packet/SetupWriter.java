@@ -342,8 +342,8 @@ final class SetupWriter implements AutoCloseable {
         for (Listener listener : setup.listeners()) {
             for (Protocol protocol : listener.protocols()) {
                 int listenerBit = protocol == Protocol.TCP ? 1 : 2;
-                // A listener with a port range may keep the destination port unchanged, so targets may reply from any
-                // port in the range. "listenerBit << 2" is the flag for such a target port.
+                // A listener with a port range may forward to the same ports on its targets. So also flag each port as
+                // a target port, with "listenerBit << 2".
                 int portBits = listener.ports().isOnePort() ? listenerBit : listenerBit | listenerBit << 2;
                 for (int port = listener.port(); port <= listener.lastPort(); port++) {
                     bits.merge(port, portBits, (a, b) -> a | b);

@@ -161,8 +161,8 @@ final class TwoMastersRows {
                     link.expectPassed(packet.apply(link)
                             .with(link.allHostsMac(), OTHER_MASTER)
                             .frame());
-                    // Weir drops neighbour solicitations once it has detected a second master. There is no second
-                    // master here, so this solicitation must pass.
+                    // Weir must not mistake the packet above for another VRRP master's announcement. If it did, it
+                    // would drop this neighbour solicitation.
                     link.expectPassed(link.request(TARGET));
                 })
                 .stream()

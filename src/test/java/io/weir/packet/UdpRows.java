@@ -195,8 +195,8 @@ final class UdpRows {
         byte[] bytes = translated
                 .with(((Transport.Udp) translated.transport()).withData(new byte[udp.data().length]))
                 .transportBytes();
-        // A property of the Internet checksum: adding a packet's checksum to its data makes the new checksum zero. So
-        // use the current checksum (offset 6 in the UDP header) as the first two bytes of the payload.
+        // Adding a packet's checksum to its data makes the new checksum zero. So copy the current checksum (offset 6 in
+        // the UDP header) into the all-zero payload.
         byte[] data = new byte[udp.data().length];
         System.arraycopy(bytes, 6, data, 0, 2);
         Packet chosen = packet.with(udp.withData(data));

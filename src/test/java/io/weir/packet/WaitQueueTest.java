@@ -75,6 +75,7 @@ class WaitQueueTest extends PacketNamespaceTest {
             backdate(queued);
             recirculate(script, queued);
             assertThat(queueLength(script)).isZero();
+            // After the timeout, Weir queues no more fragments of this datagram.
             script.fromClient(fragments.get(1)).passed(Reason.FRAGMENT_UNKNOWN);
             script.fromClient(fragments.get(2)).passed(Reason.FRAGMENT_UNKNOWN);
 
@@ -95,7 +96,7 @@ class WaitQueueTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_full_fragment_queue_is_reset_after_a_period_of_inactivity(Family family) {
+    void a_full_fragment_queue_is_reset_only_after_a_period_of_inactivity(Family family) {
         runWithQueue(family, script -> {
             Packet datagram = script.udp(CLIENT, VIP, 1400);
             for (int i = 0; i < QUEUE_CAPACITY; i++) {

@@ -89,9 +89,9 @@ class CircuitLoopTest {
 
         assertThat(simulation.closings).isZero();
         long trials = 600 / 30;
-        // Each time the breaker tests the target, it may let through:
-        // - 3 trial connections
-        // - a quarter of one second's 20 connections, because the breaker takes a second to react to the failures
+        // Each half-open period may admit 8 connections:
+        // - 3 trial connections.
+        // - 5 more in the second before the breaker reopens. That is 25% of the 20 connections per second.
         assertThat(simulation.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 

@@ -40,7 +40,7 @@ class ImbalanceTest {
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
         // Normally, a target's temporary weight is the number of connections that it lacks.
         assertThat(imbalance.steeringWeights(false)).containsExactly(0, 0, 50, 100);
-        // The least-connections algorithm already favours underloaded targets, so with it they keep their weight of 7.
+        // With least-connections, underloaded targets keep their weight of 7. That algorithm already favours them.
         assertThat(imbalance.steeringWeights(true)).containsExactly(0, 0, 7, 7);
     }
 

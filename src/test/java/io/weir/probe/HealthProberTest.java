@@ -191,7 +191,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_timed_out_check_is_retried_if_the_routes_changed_while_it_ran() {
+    void a_timed_out_check_of_an_unreachable_target_is_retried_after_a_route_change() {
         simulation.setResult(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
         simulation.setResult(OTHER, failed(CheckError.CONNECTION_REFUSED));
         simulation.prober.setTargets(twoProbes(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);
@@ -211,7 +211,7 @@ class HealthProberTest {
 
     @ParameterizedTest
     @CsvSource({"TIMEOUT, true", "NO_ROUTE, true", "TIMEOUT, false"})
-    void the_first_health_check_after_a_link_outage_is_retried_once_if_unanswered(
+    void the_first_health_check_after_a_local_link_outage_is_retried_once_if_unanswered(
             CheckError error, boolean isTargetUp) {
         simulation.setResult(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
         simulation.prober.setTargets(oneProbe(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);

@@ -272,8 +272,8 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
                                         route,
                                         server,
                                         service.targetFamilies().getFirst()))
-                                // The servers share one target file, which the configuration must name only once. Let
-                                // server 0 or 2 stand for the file, because the test may remove server 1.
+                                // The route's servers share one target file, so emit the file for only one of them. Do
+                                // not choose server 1, because the test may remove it.
                                 .filter(_ -> server == (route == Route.BY_SOURCE ? 2 : 0))
                         : service.targetFamilies().stream()
                                 .map(family -> target(service, proxy, route, server, family)))

@@ -270,7 +270,7 @@ final class Network {
     }
 
     /**
-     * Congests the link to the clients for 0.4 s, so that a server answers every SYN of a burst.
+     * Congests the link to the clients for 0.4 s. This keeps a server from dropping part of a burst of SYNs.
      *
      * <p>A server drops SYNs once completed handshakes have filled its accept queue. The congestion delays the
      * SYN-ACKs, so the SYNs all arrive before any handshake completes.

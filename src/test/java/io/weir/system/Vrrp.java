@@ -94,7 +94,7 @@ final class Vrrp implements Steering {
                 host.role() + " has received the announcements of " + announcer,
                 () -> neighbourEntries(host).allMatch(entry -> links.contains(entry.group("mac"))));
         // The host must send only one ARP request per VIP. In a split brain, Weir lets just one master answer a first
-        // request, but both masters may answer a second request.
+        // request. Both masters may answer a second request, and the host could then learn the wrong MAC.
         //
         // So delete the entries one by one. "ip neighbour flush" can delete an entry twice, causing a second request.
         host.ip(neighbourEntries(host)

@@ -100,7 +100,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void the_nat_source_defaults_to_the_VIP_if_the_target_is_in_the_same_subnet() {
+    void the_nat_source_defaults_to_the_VIP_only_if_the_target_is_in_the_same_subnet() {
         assertThat(Node.of(EXPLICIT_SOURCE, "", ON_LINK).uses()).containsExactly(use(SPARE, Origin.LISTED));
         assertThat(Node.of(FULL_NAT, ":source-addresses [\"192.0.2.81\"]", ON_LINK)
                         .uses())

@@ -81,7 +81,7 @@ class SystemdNotifierTest {
     }
 
     @Test
-    void a_status_update_is_postponed_if_the_systemd_socket_is_full() {
+    void a_status_update_is_sent_with_the_next_message_if_the_systemd_socket_is_full() {
         List<String> sent = new CopyOnWriteArrayList<>();
         AtomicReference<String> status = new AtomicReference<>("no proxy");
         Consumer<String> fullSocket = _ -> {

@@ -89,8 +89,8 @@ class BackupTrafficTest {
 
     @Test
     void a_node_that_is_both_master_and_backup_warns_about_misdirected_traffic() {
-        // The node is master of VRRP instance "a" and backup of "b". It gets traffic for two VIPs that it does not
-        // hold.
+        // The node is master of VRRP instance "a" and backup of "b". Simulate traffic to two VIPs that are not assigned
+        // to this host.
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         reportedVipsAt(10);
         counts.putConnections(0, TARGET_INDEX, 1, 0);

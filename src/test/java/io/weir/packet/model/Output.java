@@ -39,8 +39,8 @@ final class Output {
      * <p>The model assumes that this host does not have the VIP. The real BPF program checks that.
      */
     static boolean isLeftToPeer(Hook hook, ParsedPacket packet, Flow flow) {
-        // A peer has forwarded this connection to a server on this host. The server's reply is now leaving through a
-        // gateway. Weir assumes that this gateway is the peer.
+        // A peer owns this flow, but the server runs on this host. If the server's reply is routed through a gateway,
+        // Weir assumes that the gateway is that peer.
         return hook == Hook.EGRESS
                 && flow.state == State.SHADOWED
                 && packet.source.equals(Role.LOCAL_TARGET.address(packet.family))
