@@ -25,8 +25,9 @@ __noinline bool is_from_own_address(struct packet *packet)
 }
 
 /*
- * Whether the packet is a full-NAT reply that a server on this host is sending. Such a reply must leave unchanged. It
- * is addressed to the flow's NAT source address, and the node with that address translates it on arrival.
+ * Whether the packet is an outgoing full-NAT reply from a target that runs on this host. Do not translate such a reply
+ * on its way out. Its destination is the flow's NAT source address, and whichever host has that address translates the
+ * reply on arrival.
  *
  * Fill in scratch->rewrite before the call.
  */

@@ -80,8 +80,8 @@
 	/* The group has targets, but none in the client's address family. */ \
 	X(NO_TARGET_OF_FAMILY, 27, DROPPED, BAD, "The group has no target of the clients’ address family (IPv4 or IPv6): add one.") \
 	/* \
-	 * The client already has a connection from this source port to every usable target, through other VIPs. A \
-	 * second connection to one target would get replies with the same addresses and ports as the first. \
+	 * A client uses one source port for several VIPs. Each of these connections needs a different target, or \
+	 * their replies would have identical addresses and ports. Every usable target is already taken. \
 	 */ \
 	X(REPLY_TAKEN, 28, DROPPED, BAD, "A client uses one port for two listeners, and no other target is free. It is served once the first connection ends.") \
 	/* \

@@ -18,8 +18,9 @@
 /* The highest LRU timestamp. Each bucket has its own clock, which ticks whenever one of its half-open flows is used. */
 #define LRU_MAX 0x7ffe
 /*
- * Ensures that half-open flows are evicted before "guests": working connections that exceed the flow limit. The lowest
- * LRU timestamp is evicted first, so a guest's timestamp gets this high bit.
+ * This bit is set in the LRU timestamp of a FLOW_GUEST flow (a working connection that exceeds the flow limit). It
+ * makes that timestamp higher than any half-open flow's. Eviction picks the lowest timestamp, so half-open flows go
+ * first.
  */
 #define LRU_GUEST 0x8000
 #define LRU_NEVER 0xffff

@@ -23,8 +23,8 @@
 #include "select/load.h"
 
 /*
- * Returns this node's NAT port at or near an offset in the port range, in host byte order. Returns 0 if that port is
- * outside the range.
+ * Converts an offset in the NAT port range to a port, in host byte order. If several nodes share the range, rounds the
+ * port up or down to one that this node owns. Returns 0 if the result is outside the range.
  */
 static __always_inline __u32 source_port_at(__u32 offset, const struct settings *settings)
 {

@@ -113,8 +113,9 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
-		 * A client may need to retransmit data after its FIN. Allow that only if the data cannot open a new
-		 * connection at the target. There are two safe cases:
+		 * A client may need to retransmit data after its FIN. But once the target's socket is gone, a data
+		 * packet with a valid SYN cookie acts as a replay of the handshake's ACK, and opens a new connection
+		 * (see the top of this file). So allow the data only in two safe cases:
 		 * - Weir knows the FIN's sequence number. Weir can then recognize the target's final ACK, and block the
 		 *   client's data from that moment on.
 		 * - The target sent its FIN first. Its socket then stays in TIME-WAIT, and rejects a replayed

@@ -62,8 +62,9 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
 	/*
-	 * Our XDP program may see the re-injected packet, and must leave it to TC. XDP cannot read the mark in skb->cb,
-	 * but it does leave all fragments to TC. So make the packet look like a fragment.
+	 * Make the packet look like a fragment, because our XDP program passes all fragments on to TC. The packet is
+	 * about to be re-injected at ingress for TC to split, and XDP may see it first. The SPLIT_MARK set above is not
+	 * enough, because XDP cannot read skb->cb.
 	 */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;

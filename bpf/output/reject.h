@@ -309,12 +309,13 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 	return 0;
 }
 
-/* Returns the MTU to report to the sender. For IPv6 it is never below 1280. */
+/* Returns the MTU for an ICMP "packet too big" error. For IPv6 it is never below 1280 bytes. */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {
 	/*
-	 * Always report 1280 to an IPv6 client on this host. Linux takes that client's path MTU from the interface that
-	 * has the VIP, and ignores any report that is not lower. The IPv6 minimum is the safest value.
+	 * For an IPv6 client on this host, the ICMP error always carries an MTU of 1280 bytes. Linux takes that
+	 * client's path MTU from the interface that has the VIP, and accepts the error only if it carries a lower MTU
+	 * than that interface's. So the safest value is the IPv6 minimum.
 	 */
 	return packet->family == FAMILY_V6 && (packet->interface == LOOPBACK_INTERFACE || hop->mtu < IPV6_MINIMUM_MTU) ?
 		       IPV6_MINIMUM_MTU :

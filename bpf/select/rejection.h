@@ -33,9 +33,10 @@ __noinline bool is_rejected(struct packet *packet, enum reason reason)
 		return false;
 	service = listener_find(packet);
 	/*
-	 * REASON_NO_TARGET can also mean that a peer's connection uses a target unknown to this node. That connection
-	 * may be healthy, and must not be reset. So use select_slot() to confirm that the listener really has no usable
-	 * target.
+	 * For REASON_NO_TARGET and REASON_NO_TARGET_OF_FAMILY, answer only if select_slot() fails too (returns
+	 * nonzero), which confirms that the listener has no usable target. The check is needed because a packet also
+	 * gets REASON_NO_TARGET if its flow came from a peer and uses a target unknown to this node. That connection
+	 * may be healthy, and an RST would break it.
 	 */
 	return service && service->flags & SERVICE_REJECT &&
 	       (reason == REASON_OWN_CLIENT || reason == REASON_TARGET_FULL ||

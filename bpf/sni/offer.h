@@ -65,9 +65,12 @@ static __always_inline void learn_sack(struct target_options *learnt, const stru
 				       const struct segment *syn_ack, const struct settings *settings)
 {
 	/*
-	 * Once SACK is off, our SYNs no longer request it, so a SYN-ACK cannot show whether the target would accept it.
-	 * Use window scaling as a stand-in, because a Linux target that is using SYN cookies declines both options.
-	 * SACK stays off for as long as the target keeps declining window scaling, plus one day.
+	 * There are two ways to tell that the target declines SACK:
+	 * - Our SYN requested SACK, and the SYN-ACK lacks it.
+	 * - SACK is already off, so our SYN did not request it, but the SYN-ACK declines window scaling.
+	 *
+	 * The second test is indirect: a Linux target that declines SACK because it is using SYN cookies declines
+	 * window scaling too. So SACK stays off until one day after the target last declined window scaling.
 	 */
 	bool declines_scale = cookie_scale(hello->cookie) != NO_SCALE && syn_ack->scale == NO_SCALE;
 

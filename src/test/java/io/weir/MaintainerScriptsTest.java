@@ -134,7 +134,8 @@ class MaintainerScriptsTest {
 
     @Test
     void postinst_detects_attached_bpf_programs_even_without_pinned_links() throws Exception {
-        // postinst normally looks for pinned BPF links. But older Weir versions pinned no TC links before Linux 6.6.
+        // postinst must also check the record in /run/weir, because programs can be attached without a pinned link.
+        // Older Weir versions attached their TC programs that way on kernels before 6.6.
         Path records = Files.createDirectories(root.resolve("run/weir/data-paths"));
         String name = root.resolve("sys/fs/bpf/weir").toString().substring(1).replace("/", "%2f");
         Files.writeString(records.resolve(name), "namespace\t1\t\ninterface\teth0\t2\n");

@@ -141,9 +141,9 @@ final class DrivenNode implements AutoCloseable {
                 }
                 send(frameForFlow(Frame.toVip(addresses, Frame.ACK, 2, 1001), addresses, flow), clientIfindex);
             }
-            // Keep the packet generator from changing this reply's destination, which is already correct. The generator
-            // always writes a client address and port into a frame. Offsets 6 and 10 divert those writes into the
-            // source MAC, where they do no harm.
+            // The packet generator always writes a client address and port into a frame, at the two offsets given here.
+            // This reply already has the right destination, so point both offsets at the source MAC, which is safe to
+            // overwrite: the address goes to bytes 6-9, and the port to bytes 10-11.
             return fromTarget(
                     new Frame(replyTo(forwarded, Frame.fromTarget(addresses, Frame.ACK, 1001, 2), addresses), 6, 10));
         });

@@ -62,8 +62,8 @@ final class SourceNat {
     private boolean hasPorts;
 
     /**
-     * Whether any listener translates between IPv4 and IPv6. Translation replaces the client's address, so even targets
-     * on this host then need a NAT source address.
+     * Whether any listener translates between IPv4 and IPv6. A target on this host normally sees the client's address
+     * and needs no NAT source address. Translation replaces the client's address, so such a target then needs one.
      */
     private boolean crossesFamilies;
 

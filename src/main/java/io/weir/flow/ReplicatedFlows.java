@@ -164,8 +164,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Asks the peer to resend a flow that it has reported before. This repairs a lost replica: if two peers report the
-     * same flow, the second report overwrites the first.
+     * Asks this peer to resend a flow, if it has reported that flow. Called when another peer's replica of the flow is
+     * removed. That replica may have overwritten this peer's, so the removal could leave this node with none.
      */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
@@ -268,8 +268,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Keeps this node from missing a FIN or RST that the peer saw just before closing a flow. {@link #apply} handles
-     * only a flow's last change in each batch ("closed"), so this method applies the preceding change ("FIN seen").
+     * Applies a FIN or RST that the peer saw just before it closed a flow. One batch can hold both changes: first "FIN
+     * seen", then "closed". On its own, {@link #apply} would handle only the last change, and lose the FIN.
      */
     private void applySkippedCloseFlags(
             List<Change> changes, long[] fingerprints, int index, long delayMillis, long now) {

@@ -150,7 +150,9 @@ public final class FileChanges implements AutoCloseable {
             entries.add(new DirectoryEntry(directory, name));
         }
         if ((mask & RENAMED) != 0) {
-            writing = false; // a rename may have replaced the watched file, so stop waiting for the write to end
+            // await() waits for a writer to close the watched file. Stop waiting: if the rename replaced that file, the
+            // unfinished write goes to the old file and no longer matters.
+            writing = false;
         }
         if ((mask & WATCH_REMOVED) != 0) {
             directories.remove(watch);

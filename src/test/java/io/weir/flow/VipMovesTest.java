@@ -69,8 +69,9 @@ class VipMovesTest {
         setAddresses(master);
         setAddresses(backup, VIP);
         nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));
-        // 1. The new master (the variable "backup") has just taken over both flows. But the cloud still delivers
-        //    packets to the old master, and each packet makes the old master an owner of its flow again.
+        // The variables are named for the original roles: "master" is now the old master, and "backup" the new one.
+        // 1. The new master has just taken over both flows. But the cloud still delivers one packet of each flow to
+        //    the old master, which therefore claims both flows again.
         master.receivePacket(0);
         nodes.run(Duration.ofSeconds(4));
         master.receivePacket(1);

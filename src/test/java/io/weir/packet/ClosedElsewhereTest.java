@@ -113,9 +113,13 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
         });
     }
 
+    /**
+     * The client's FIN or RST reaches this node before the replica of the peer's flow does. The peer may never learn of
+     * the close, so this node takes the flow over, and sends keepalive probes to check whether it has ended.
+     */
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_gets_keepalive_probes_if_the_client_closes_before_the_replica_arrives(Family family) {
+    void a_node_takes_over_and_probes_a_peers_flow_if_it_has_already_seen_the_client_close(Family family) {
         for (int closeFlags : new int[] {RST, FIN | ACK}) {
             runReplicating(family, script -> {
                 script.path()

@@ -80,9 +80,13 @@ abstract class ReplicaTakeoverCases extends ReplicasFixture {
         });
     }
 
+    /**
+     * Before a node gives a flow up, it stores a replica of the peer's flow, so that a packet always finds one of the
+     * two. A full table has no room for that replica.
+     */
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_is_not_handed_over_to_a_peer_if_the_table_has_no_room_for_its_replica(Family family) {
+    void a_node_keeps_a_flow_that_a_peer_claims_if_its_own_flow_table_is_full(Family family) {
         runWithReplicas(family, Row.DEFAULT_CAPACITY, (script, replicas) -> {
             script.configure(setup -> setup.withBuckets(1));
             script.handshake();

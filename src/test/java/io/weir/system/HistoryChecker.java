@@ -189,8 +189,9 @@ record HistoryChecker(History history) {
 
     private static boolean isPersistent(Connection connection) {
         Service service = connection.plan.service();
-        // Skip the clients that test access lists. They may reconnect before the sticky table has an entry for them,
-        // and so reach a different server.
+        // Do not expect table-based persistence for LISTED_CLIENTS, the clients used in access list checks.
+        // ScenarioRunner.primePersistence() creates no sticky table entries for them. So they may open a second
+        // connection before their entry exists, and reach a different server.
         if (Address.LISTED_CLIENTS.contains(connection.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }

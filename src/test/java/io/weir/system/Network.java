@@ -270,10 +270,10 @@ final class Network {
     }
 
     /**
-     * Congests the link to the clients for 0.4 s. This keeps a server from dropping part of a burst of SYNs.
+     * Delays the SYN-ACKs to the clients, by queuing 0.4 s of filler traffic on their link.
      *
-     * <p>A server drops SYNs once completed handshakes have filled its accept queue. The congestion delays the
-     * SYN-ACKs, so the SYNs all arrive before any handshake completes.
+     * <p>The delay lets a whole burst of SYNs reach a server before any handshake completes. Without it, the first
+     * completed handshakes could fill the server's accept queue, and the server would drop the remaining SYNs.
      */
     private static Void fillQueue() throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {

@@ -91,7 +91,10 @@ record Scenario(
         return withEvents(faults, random);
     }
 
-    /** Inserts events that the last Weir release does not support. The rest of the scenario stays the same. */
+    /**
+     * Inserts events that need features added since the most recent Weir release, such as a rebalance. The rest of the
+     * scenario stays the same.
+     */
     private Scenario withNewerEvents() {
         Random random = Seed.random(Objects.hash(seed, Kind.NEWER_EVENT.name()));
         return withEvents(

@@ -67,8 +67,8 @@ final class MetricsHandler extends Handler.Abstract {
     }
 
     /**
-     * Reads the metrics, and reserves heap for them afterwards, once their size is known. The method is synchronized,
-     * so that only one scrape at a time can hold memory that it has not reserved.
+     * Reads the metrics, then charges their size to the heap budget. The size is unknown before the read, so the read
+     * can exceed the budget. The method is synchronized so that only one scrape at a time can do so.
      */
     private synchronized Scrape read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {

@@ -46,7 +46,7 @@ final class ReloadCommand extends PrintingCommand {
      */
     private List<Change> reload() {
         try {
-            // Discard warnings about the configuration file, because the reload reports the same errors.
+            // read() warns about errors in the file. The empty callback mutes it, as the reload reports them anyway.
             return node.read(services(), this::reloadByApi, this::reloadBySignal, _ -> {});
         } catch (CommandFailure failure) {
             boolean hasExplicitNode = node.firstGiven().isPresent()

@@ -114,8 +114,8 @@ public record History(Map<String, Header> byId) {
     }
 
     /**
-     * Whether a node's initial revision is a harmless duplicate of a revision in {@code chain}, ignoring access lists.
-     * Reinstalling or upgrading a node can create such a duplicate.
+     * Whether {@code first}, a node's initial revision, equals a revision in {@code chain} apart from its access lists.
+     * If so, it is not reported as a conflict, because merely reinstalling or upgrading a node can create it.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()

@@ -77,8 +77,8 @@ final class Draft {
     }
 
     /**
-     * Returns which of 0.0.0.0 and :: are bound on this listener's port. The caller uses this to put, for example, an
-     * IPv4-only port and a dual-stack port into separate proxies.
+     * Returns the wildcard addresses (IPv4, IPv6 or both) bound on a wildcard listener's port. Listeners share a proxy
+     * only if these sets are equal, so an IPv4-only port and a dual-stack port get separate proxies.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         if (!listener.isWildcard()) {

@@ -28,7 +28,8 @@ import java.util.function.Predicate;
  * Copies the old BPF maps to new maps after a resize or an upgrade, while traffic continues:
  *
  * <ol>
- *   <li>A first pass copies everything except TCP handshakes. The new BPF programs insert each flow.
+ *   <li>A first pass copies everything except TCP handshakes. It inserts each flow by calling a new BPF program
+ *       directly, while the old programs still handle the traffic.
  *   <li>The new programs replace the old ones (the "switch").
  *   <li>A second pass copies the handshakes, and the flows that began or closed since the first pass.
  * </ol>
@@ -36,8 +37,9 @@ import java.util.function.Predicate;
  * <p>Other changes to a flow between steps 1 and 2 may be lost. This is safer than copying all flows again,
  * which would revive any flow that has ended since the switch.
  *
- * <p>If the old and new maps have the same ABI, flow expiry is paused during the migration. Otherwise, a flow
- * may expire in the old maps after it was copied, and {@link #closeEnded} then closes the copy.
+ * <p>Flow expiry is paused during the migration, through a setting in the maps. Weir can write that setting to the old
+ * maps only if they have the current ABI. Otherwise, a flow may expire in the old maps after it was copied, and {@link
+ * #closeEnded} then closes the copy.
  */
 final class Migration {
 
@@ -146,8 +148,8 @@ final class Migration {
     /** Copies the flows from the old table to the new one. Skips flows that already have an up-to-date copy. */
     void copyFlows() {
         adopt(flow -> !isInHandshake(flow)
-                // Skip flows that have ended (REPLACED). But do copy flows that Weir itself aborted, for example at an
-                // operator's request. Weir must keep rejecting their packets.
+                // Copy a flow if it has not ended (ended flows have the state REPLACED), or if Weir aborted it
+                // (FLOW_DELETED), for example for an operator. Weir must keep rejecting an aborted flow's packets.
                 && (flow.state() != FlowState.REPLACED || (flow.flags() & FlowAbi.FLOW_DELETED) != 0));
     }
 

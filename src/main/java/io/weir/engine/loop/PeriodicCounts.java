@@ -57,7 +57,8 @@ final class PeriodicCounts {
         if (usesBreakers(state)) {
             next = circuitsAt;
         } else {
-            previous = Map.of(); // a circuit breaker that is enabled later must not count old errors
+            // Breakers count errors since the previous reading. Drop it, so a breaker enabled later starts at zero.
+            previous = Map.of();
         }
         if (!draining(state).isEmpty()) {
             next = Math.min(next, drainsAt);

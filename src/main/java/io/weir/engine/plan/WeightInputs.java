@@ -33,8 +33,8 @@ record WeightInputs(
 
     /** Whether to select targets by hashing only the client's address. */
     boolean isByClient(boolean isPersistent) {
-        // A sticky table remembers each client's target. But a new client may open several connections before its entry
-        // exists. Hashing the client's address sends them all to the same target.
+        // With a sticky table, a hashing algorithm must also hash only the client's address. Otherwise a new client's
+        // connections could reach different targets until the table has recorded a target for that client.
         return isPersistent || hasStickyTable && algorithm.hashes();
     }
 

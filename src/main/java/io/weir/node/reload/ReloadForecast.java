@@ -25,8 +25,8 @@ public final class ReloadForecast {
     /**
      * Predicts which edits in this file a reload would refuse. Returns an empty list if it cannot tell.
      *
-     * @param isReplacement true to check the file even if the running node was started with a different one. The node
-     *     is then found by its {@code :pin-path}
+     * @param isReplacement true if {@code file} is meant to replace a node's configuration file. If no running node was
+     *     started with {@code file}, the check then uses the node at the {@code :pin-path} that {@code file} names
      */
     public static List<String> refusals(Path file, boolean isReplacement) {
         try {

@@ -31,7 +31,10 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
 
     private static final int MAX_ATTEMPTS = 4;
 
-    /** An access list update that fails within this time probably collided with another reload, and is retried. */
+    /**
+     * An access list update is retried only if it is refused within this time of its start. The likely cause is then a
+     * concurrent reload: a busy node refuses at once, whereas a silent peer takes much longer to time out.
+     */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;

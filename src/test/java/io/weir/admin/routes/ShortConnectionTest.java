@@ -25,7 +25,10 @@ import org.junit.platform.commons.support.ReflectionSupport;
 
 class ShortConnectionTest {
 
-    /** The number of fields, such as the VIP, that a row of the compact format can share with an earlier row. */
+    /**
+     * A {@link ShortConnection} omits fields such as the VIP, and refers to an earlier connection in the page that has
+     * the same values. This is the number of those fields.
+     */
     private static final int SHARED_FIELD_COUNT = 8;
 
     private static <T> Optional<T> ifSet(int bits, int bit, T value) {

@@ -125,8 +125,9 @@ class StoredRevisionsTest {
     }
 
     /**
-     * Older Weir versions did not save the content of access list files in a configuration revision. A rollback to such
-     * a revision must still restore the list.
+     * The test starts from a revision in the format of older Weir versions, which names an access list file but lacks
+     * its entries. A reload must therefore save the entries in use before it replaces them, so that a rollback can
+     * restore them.
      */
     @Test
     void a_rollback_restores_the_old_entries_of_an_access_list_file() throws IOException {
