@@ -263,7 +263,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has a change that was set aside after a cluster split"
+          summary: "{{ $labels.instance }} has a configuration change that was lost after a cluster split"
           description: "See weir history, then run weir confirm or weir rollback."
 
       - alert: WeirRevisionUnconfirmed
