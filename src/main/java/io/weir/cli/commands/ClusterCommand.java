@@ -110,7 +110,7 @@ final class ClusterCommand extends NodeCommand {
     private static Table connectionTable(FlowsView sync, UnaryOperator<String> nameOf) {
         Table table = new Table("CONNECTIONS", "COUNT");
         table.row("local, replicating to peers", sync.own());
-        table.row("local, not yet replicated", sync.unprotected());
+        table.row("local, unprotected", sync.unprotected());
         sync.shadowsByOwner().forEach((owner, count) -> table.row("replicated from " + nameOf.apply(owner), count));
         table.row("taken over from peers", sync.promoted());
         table.row("replication lag p50 (ms)", String.format(Locale.ROOT, "%.1f", sync.lagP50Ms()));

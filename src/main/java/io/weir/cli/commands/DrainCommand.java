@@ -91,6 +91,9 @@ final class DrainCommand extends NodeCommand {
         }
         JsonNode ended = awaitEnd(started);
         print(ended);
+        if (!isJson() && states(ended).anyMatch(state -> state == DrainStatus.State.TIMEOUT)) {
+            note("the drain timed out; " + target + " gets no new connections until 'weir undrain'");
+        }
         markFailedIf(states(ended).anyMatch(state -> state != DrainStatus.State.COMPLETED));
     }
 

@@ -88,7 +88,7 @@ final class RevisionCommands {
     @Command(name = "confirm", description = """
             Keep a revision that was applied with --confirm
 
-            Also clears the alert about changes that were set aside after a cluster split.""")
+            Also clears the alert about revisions that were lost after a cluster split.""")
     static final class Confirm extends NodeCommand {
 
         @Override

@@ -128,7 +128,7 @@ final class SetupCommand extends CliCommand {
     @Option(
             names = "--etc",
             paramLabel = "DIR",
-            description = "The directory that contains weir/, keepalived/ and bird/ (default: /etc)")
+            description = "Use this directory in place of /etc. The paths inside the files still begin with /etc")
     private Path etc = Path.of("/etc");
 
     @Option(names = "--diff", description = "Show every changed line instead of the summary")

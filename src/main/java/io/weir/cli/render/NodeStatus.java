@@ -172,7 +172,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
                         node.sourceAnnouncements(),
                         row -> List.of(row.prefix(), row.announced() ? "yes" : "no", row.why()))
                 .printSection(out);
-        Table sessions = new Table("BGP SESSION", "NEIGHBOUR", "STATE", "ROUTES");
+        Table sessions = new Table("BGP SESSION", "NEIGHBOR", "STATE", "ROUTES");
         for (var row : node.bgpSessions()) {
             sessions.row(row.name(), row.neighbor(), row.state(), row.exported().size());
         }

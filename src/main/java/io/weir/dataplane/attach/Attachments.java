@@ -215,7 +215,7 @@ public final class Attachments {
             if (mode != XdpMode.AUTO) {
                 throw conflict.get();
             }
-            return ModeChoice.tcFallback(Optional.empty(), "the interface has another XDP program");
+            return new Attachment(XdpMode.TC, "the interface has another XDP program");
         }
         xdp.detach(link.name());
         try {

@@ -61,10 +61,7 @@ public final class ModeChoice {
                     ? new Attachment(XdpMode.NATIVE, "the drivers of the bond's members support XDP")
                     : new Attachment(XdpMode.TC, "the bond has no members yet");
         }
-        return new Attachment(
-                XdpMode.TC,
-                "not a physical NIC: " + link.kind().orElse("loopback")
-                        + ", whose packets come from this host or through another interface");
+        return new Attachment(XdpMode.TC, "not a physical NIC: " + link.kind().orElse("loopback"));
     }
 
     static Attachment of(HostLinks host, NetworkLink link, XdpMode configured) {

@@ -34,7 +34,7 @@ class ClusterCommandTest extends NodeCommandFixture {
                         "lb-1 at 10.0.0.1:7946, 3 alive in the cluster",
                         "insecure: anyone who can reach the cluster port can join; set :keyring-file",
                         "no forward secrecy on the links to lb-3; upgrade them, then set :require-forward-secrecy true",
-                        "local, not yet replicated        3",
+                        "local, unprotected               3",
                         "replicated from lb-2            40",
                         "taken over from peers            5",
                         "replication lag p99 (ms)       7.0",

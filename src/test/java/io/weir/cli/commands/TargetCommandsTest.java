@@ -98,6 +98,7 @@ class TargetCommandsTest extends NodeCommandFixture {
         assertThat(run("drain", FIRST_TARGET.toString(), "--wait", "--timeout", "1", "--proxy", "web"))
                 .isEqualTo(ExitCode.FAILED);
         assertThat(out.toString()).containsPattern("10.0.0.1:8080 +web +timeout +3 +3 ");
+        assertThat(err.toString()).contains("timed out; 10.0.0.1:8080 gets no new connections until 'weir undrain'");
         fixture.operations.drains().undrain("web", FIRST_TARGET);
 
         Thread undrainThread = Thread.ofVirtual().start(() -> {
