@@ -49,7 +49,8 @@ public record KernelRequirements(String release, Supplier<Optional<List<KernelFe
                 .filter(_ -> PermissionAdvice.hasCapabilities())
                 .map(program -> "this kernel, " + release + ", refuses the program " + program + " ("
                         + error.errorName()
-                        + "): install a newer weir, or boot another kernel; Linux 6.1 and 6.12 are tested");
+                        + "): install a newer weir, or boot another kernel; Linux 6.1 and 6.12 are tested,"
+                        + " but real-time kernels (PREEMPT_RT) are not supported");
     }
 
     private static boolean mayBeUnsupported(KernelException error) {
