@@ -28,6 +28,12 @@ final class Pools implements Part {
     private static final int OPEN_PORT = 8000;
     private static final int CLOSED_PORT = 8001;
 
+    /**
+     * The port of the target that accepts the retries. The two proxies must not share a target: the client can use one
+     * source port for both, and the target could not tell those connections apart.
+     */
+    private static final int FALLBACK_PORT = 8002;
+
     @Override
     public String name() {
         return "pools";
@@ -115,11 +121,11 @@ final class Pools implements Part {
             String proxies = """
                     [{:name "plain" :listen {:interfaces ["client0"] :address "%1$s" :port %3$d} :default-target "%2$s:%3$d"}
                      {:name "retried" :listen {:interfaces ["client0"] :address "%1$s" :port %4$d} :algorithm :round-robin :retries 1
-                      :default-target [{:ip "%2$s" :port %4$d :weight 9} {:ip "%2$s" :port %3$d :weight 1}]}]
-                    """.formatted(lane.vip(), lane.backend(), OPEN_PORT, CLOSED_PORT);
+                      :default-target [{:ip "%2$s" :port %4$d :weight 9} {:ip "%2$s" :port %5$d :weight 1}]}]
+                    """.formatted(lane.vip(), lane.backend(), OPEN_PORT, CLOSED_PORT, FALLBACK_PORT);
             try (WeirProcess _ = new WeirProcess(site.path(lane.role()), lane.role(), proxies, ":xdp-mode :native");
-                    ServerSocket _ = NetworkNamespace.run(
-                            site.path(Site.BACKEND), () -> new ServerSocket(OPEN_PORT, 4 * CONNECTS))) {
+                    ServerSocket _ = listen(site, OPEN_PORT);
+                    ServerSocket _ = listen(site, FALLBACK_PORT)) {
                 Row row = Row.of(
                         "connect",
                         "µs",
@@ -134,6 +140,10 @@ final class Pools implements Part {
                         "refused first / accepted", row.median("refused first") / row.median("accepted"), 3)));
             }
         }
+    }
+
+    private static ServerSocket listen(Site site, int port) throws Exception {
+        return NetworkNamespace.run(site.path(Site.BACKEND), () -> new ServerSocket(port, 2 * CONNECTS));
     }
 
     private static Samples timeConnects(String vip, int port) throws IOException {
