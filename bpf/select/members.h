@@ -48,6 +48,18 @@ static __always_inline int member_word(__u32 position)
 	return word ? (__u16)(*word >> 16 * (position % SLOTS_IN_WORD)) : -1;
 }
 
+/* Returns the four 16-bit values that begin at this position in the map "members". The first is in the low bits. */
+static __always_inline __u64 four_member_words(__u32 position)
+{
+	const __u32 shift = 16 * (position % SLOTS_IN_WORD);
+	const __u64 *word = bpf_map_lookup_elem(&members, &(__u32){ position / SLOTS_IN_WORD });
+	const __u64 low = word ? *word >> shift : 0;
+
+	word = bpf_map_lookup_elem(&members, &(__u32){ position / SLOTS_IN_WORD + 1 });
+	/* Shift in two steps, because a shift by 64 bits is undefined. */
+	return word ? low | *word << 1 << (63 - shift) : low;
+}
+
 /*
  * Locates the list of a group's active and draining targets in the BPF map "members". The fields "active" and
  * "draining" count these targets. Both are 0 if no list is stored.

@@ -26,11 +26,8 @@
  * are at their connection limits, the search continues.
  */
 #define LEAST_LOADED_SAMPLE 64
-/*
- * The number of targets per compare_members() call. Targets are batched because the call overhead is as large as the
- * work for one target.
- */
-#define LEAST_BATCH 8
+/* The number of targets per compare_members() call. Four target indices fit into one register. */
+#define LEAST_BATCH 4
 /* Multiplying by 2^64 / phi spreads consecutive numbers evenly (Fibonacci hashing). */
 #define GOLDEN_RATIO 0x9e3779b97f4a7c15ULL
 
@@ -56,6 +53,8 @@ static __always_inline __u64 *round_robin_counter(const struct packet *packet, c
 /* The state of a search for the least loaded target of a group. */
 struct search {
 	struct member_list list;
+	__u32 next; /* the position of the next target in the list */
+	__u32 compared; /* how many targets have been compared */
 	__u32 now;
 	__u32 load; /* the best target's number of connections, including its pending handshakes */
 	__u16 weight; /* the best target's weight; 0 until a target has been found */
@@ -66,25 +65,23 @@ struct search {
 };
 
 /*
- * Compares the n-th active target with the best target so far, and stores the less loaded one in *search. The ratios
+ * Compares a target with the best target so far, and stores the less loaded one in *search. The ratios
  * load / weight are compared by cross-multiplying, because division is slow.
  */
-static __always_inline void compare_member(struct search *search, __u32 n)
+static __always_inline void compare_member(struct search *search, __u32 target, __u32 weight)
 {
-	const struct load *load;
-	__u32 expected, weight;
-	bool has_capacity;
-	__u16 target;
+	const struct load *load = load_of(target);
+	bool has_capacity = true;
+	__u32 expected;
 
-	n = search->list.first + (n < search->list.active ? n : n - search->list.active);
-	target = member_word(n);
-	weight =
-		search->list.has_weights ? (__u16)member_word(n + search->list.active + search->list.draining) ?: 1 : 1;
-	load = load_of(target);
-	if (!load || load_is_full(load))
+	if (!load)
 		return;
 	expected = load_expected(load, search->now);
-	has_capacity = !load->limit || expected < load->limit;
+	if (unlikely(load->limit)) {
+		if (load_is_full(load))
+			return;
+		has_capacity = expected < load->limit;
+	}
 	if (has_capacity != search->has_capacity ?
 		    has_capacity :
 		    (__u64)expected * search->weight < (__u64)search->load * weight + (target == search->preferred)) {
@@ -96,39 +93,58 @@ static __always_inline void compare_member(struct search *search, __u32 n)
 }
 
 /*
- * Compares up to LEAST_BATCH targets and keeps the least loaded in *search. Returns true if that target can take
- * another connection.
+ * Advances the search by one batch, and returns the batch's size. If the search wraps around the end of the list, that
+ * batch is split in two.
  */
-__noinline bool compare_members(struct search *search, __u32 first, __u32 count)
+static __always_inline __u32 advance_search(struct search *search)
 {
+	const __u32 active = search->list.active;
+	const __u32 count = min_u32(LEAST_BATCH - search->compared % LEAST_BATCH,
+				    min_u32(active - search->next, active - search->compared));
+
+	search->compared += count;
+	search->next = search->next + count < active ? search->next + count : 0;
+	return count;
+}
+
+/* Compares the next batch of targets, and keeps the least loaded in *search. Returns true if the search is complete. */
+__noinline bool compare_members(struct search *search)
+{
+	__u64 targets, weights = 0;
+	__u32 first, count;
+
 	if (!search)
 		return true;
+	first = search->list.first + search->next;
+	count = advance_search(search);
+	targets = four_member_words(first);
+	if (search->list.has_weights)
+		weights = four_member_words(first + search->list.active + search->list.draining);
 #pragma clang loop unroll(disable)
-	for (__u32 i = 0; i < LEAST_BATCH && i < count; i++) {
+	for (__u32 i = 0; i < LEAST_BATCH && i < count; i++, targets >>= 16, weights >>= 16) {
 		/*
 		 * Keep the compiler from merging the two loop conditions. The BPF verifier needs the constant bound
 		 * LEAST_BATCH.
 		 */
 		barrier_var(count);
-		compare_member(search, first + i);
+		compare_member(search, (__u16)targets, (__u16)weights ?: 1);
 	}
-	return search->has_capacity;
+	return search->compared >= min_u32(search->list.active, MEMBERS_SEARCHED) ||
+	       (search->compared >= LEAST_LOADED_SAMPLE && search->compared % LEAST_BATCH == 0 && search->has_capacity);
 }
 
 /* The target with the fewest connections relative to its weight; -1 if all are full. */
 static __always_inline int least_loaded(const struct choice *choice, __u32 preferred, __u32 now)
 {
 	struct search search = { .load = 1, .preferred = preferred, .now = now };
-	__u32 from;
 
 	search.list = member_list_of(choice->slice);
 	if (!search.list.active)
 		return load_is_full(load_of(READ_ONCE(search.preferred))) ? -1 : READ_ONCE(search.preferred);
-	from = search.list.active > LEAST_LOADED_SAMPLE ? choice->slot % search.list.active : 0;
+	search.next = search.list.active > LEAST_LOADED_SAMPLE ? choice->slot % search.list.active : 0;
 #pragma clang loop unroll(disable)
-	for (__u32 n = 0; n < MEMBERS_SEARCHED && n < READ_ONCE(search.list.active); n += LEAST_BATCH)
-		if (compare_members(&search, from + n, search.list.active - n) &&
-		    n + LEAST_BATCH >= LEAST_LOADED_SAMPLE)
+	for (__u32 batch = 0; batch <= MEMBERS_SEARCHED / LEAST_BATCH; batch++)
+		if (compare_members(&search))
 			break;
 	return search.weight ? search.target : -1;
 }

@@ -40,7 +40,7 @@ class LeastLoadedTest {
             """;
 
     private static final int SAMPLE = 64;
-    private static final int BATCH = 8;
+    private static final int BATCH = 4;
     private static final int MAX_SEARCHED = 1024;
     private static final int SLOTS_PER_LIST_ENTRY = 16;
 
