@@ -59,7 +59,10 @@ static __always_inline void track_data(const struct scratch *scratch, struct flo
 	}
 	if (elapsed(flow->seen, jiffies()) < settings->hz)
 		return;
-	/* Forget an RST if traffic continues a second later: the RST was forged, or the client has reconnected. */
+	/*
+	 * The flow still has traffic a second after an RST. Either the RST was forged or the client has reconnected, so
+	 * clear the flag.
+	 */
 	if (flow->flags & FLOW_RESET)
 		confirmed_change(scratch, ON_DATA_AFTER_RST, 0);
 	flow->seen = jiffies();
@@ -267,8 +270,8 @@ static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch,
 	const struct flow *newer;
 
 	/*
-	 * A forged SYN must not divert a live connection's data to a new flow. So until the target closes the old
-	 * connection, the new flow gets only the normal answers to a SYN: a SYN-ACK or an RST.
+	 * While the old connection is open, give the newer flow only the target's SYN-ACK or RST. Otherwise an attacker
+	 * could divert the old connection's data by forging a SYN.
 	 */
 	if ((is_established && !(flags & FLOW_REOPENING)) ||
 	    !(flags & FLOW_CLOSED_BY_TARGET || scratch->packet.tcp_flags & (TCP_SYN | TCP_RST)))
@@ -299,7 +302,10 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 	return STEP_TRANSLATE;
 }
 
-/* Checks a target's reply for signs that the client could forge a PROXY header; see mode/proxy_guard.h. */
+/*
+ * Handles a target's reply on a PROXY protocol flow. This is part of the defense against forged PROXY headers; see
+ * mode/proxy_guard.h.
+ */
 __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 {
 	struct flow *flow = scratch ? flow_at(scratch->id) : NULL;
@@ -314,8 +320,9 @@ __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 		if (is_direct_reply(context, packet))
 			return STEP_TRACK_CONFIRMED_REPLY;
 		/*
-		 * A second SYN-ACK may mean that the target has opened a new connection. Weir sends only one PROXY
-		 * header per flow, so the client could now forge one. Set FLOW_RESET to block the client.
+		 * A second SYN-ACK may mean that the target has opened a new connection, and expects another PROXY
+		 * header. Weir will not send another header, so the client could send a forged one. Block the client's
+		 * packets by marking the flow as reset.
 		 */
 		flow->seen = jiffies();
 		confirmed_change(scratch, ON_CLOSE, FLOW_RESET);
@@ -326,8 +333,8 @@ __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 	if (flow->flags & FLOW_CLOSED_BY_TARGET)
 		return refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * The client is blocked (FLOW_RESET), but perhaps only because of a harmless duplicate SYN-ACK. A real reply
-	 * from the target shows that the connection is alive, so let track_data() unblock the client.
+	 * The flow is marked as reset, but that can be a false alarm. If this reply really came from the target, the
+	 * connection is still alive. In that case, let track_data() clear the mark.
 	 */
 	return is_from_target(context, packet, flow->target) ? STEP_TRACK_CONFIRMED_REPLY : STEP_TRANSLATE;
 }

@@ -39,9 +39,9 @@ static __always_inline bool is_unrelated_reply(hook_context *context, struct pac
 	if (is_syn(packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz)
 		return true;
 	/*
-	 * At egress, the reply comes from a target on this host. Let it pass, because the client may have opened a new
-	 * connection to this target through another node. Blocking the reply would not reset the target anyway, because
-	 * the egress hook cannot answer with an RST.
+	 * Let a local target's outgoing reply pass, for two reasons:
+	 * - The reply may belong to a new connection, which the client opened through another node.
+	 * - The egress hook cannot send an RST, so blocking the reply would not close the target's socket.
 	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;

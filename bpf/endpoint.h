@@ -25,9 +25,10 @@ __noinline bool is_from_own_address(struct packet *packet)
 }
 
 /*
- * Whether the packet is an outgoing full-NAT reply from a target that runs on this host. Do not translate such a reply
- * on its way out. Its destination is the flow's NAT source address, and whichever host has that address translates the
- * reply on arrival.
+ * Whether a target on this host is sending this packet as a full-NAT reply.
+ *
+ * Such a reply must leave untranslated, because full-NAT replies are always translated at ingress, on the node that
+ * receives them.
  *
  * Fill in scratch->rewrite before the call.
  */
@@ -83,8 +84,8 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 	return is_own_full_nat_reply(scratch) ||
 	       (hook_is_egress(packet) && scratch->entry.flow.state == FLOW_SHADOWED && is_from_own_address(packet) &&
 		/*
-		 * The servers of a full NAT listener may use an ordinary router as their gateway. So never rely on that
-		 * gateway to translate a reply, even if this particular flow uses plain NAT.
+		 * With plain NAT, a server's gateway is a Weir node, which will translate the reply. With a full NAT
+		 * listener, the gateway may be an ordinary router, so translate the reply here.
 		 */
 		!has_full_nat_listener(&scratch->entry) && leaves_by_gateway(context, packet) &&
 		!is_local_source(context, packet, &scratch->rewrite));
@@ -110,8 +111,9 @@ static __always_inline bool is_for_own_server_inline(hook_context *context, cons
 	if (settings_find()->no_server_macs)
 		return false;
 	/*
-	 * Do not balance a packet twice. If the source MAC belongs to another backend, Weir on that backend has already
-	 * balanced the packet. It cannot be that backend's own traffic to the VIP, which never reaches the network.
+	 * Avoid balancing a packet twice when Weir runs on the backends themselves. If the source MAC is another
+	 * backend's, that backend has already balanced the packet. (Backends send no traffic of their own to the VIP
+	 * over the network, because the VIP is local to them.)
 	 */
 	__builtin_memcpy(key.vip, packet->key.destination, sizeof(key.vip));
 	__builtin_memcpy(key.mac, ethernet->h_source, sizeof(key.mac));

@@ -212,10 +212,8 @@ static __always_inline int forward_by_mac(hook_context *context, struct packet *
 }
 
 /*
- * Returns a dummy value that depends on a tunnel's outer addresses, for use as a read barrier.
- *
- * The addresses come from the flow record without a lock. Pass the value to flow_is_unchanged(), so that the CPU reads
- * the addresses before it validates the record.
+ * Combines a tunnel's outer addresses into the "digest" argument for flow_is_unchanged(). The digest is only a read
+ * barrier: it forces the CPU to load the addresses first.
  */
 static __always_inline __u32 outer_address_digest(const void *frame, enum family family)
 {

@@ -101,8 +101,8 @@ __noinline bool quote_select_target(hook_context *context, struct scratch *scrat
 	scratch->packet.key = scratch->quote.key;
 	service = listener_find(&scratch->packet);
 	/*
-	 * With direct server return, the connection's hash selects the target, and the error quotes the addresses and
-	 * ports to hash. All nodes use the same hash, so this also works if another node forwarded the connection.
+	 * Direct server return can route an ICMP error without a flow record. Hashing the addresses and ports of the
+	 * quoted packet gives the connection's target, on any node.
 	 */
 	if (service && (mode_needs_no_record(service) || service->flags & SERVICE_PER_DATAGRAM)) {
 		scratch->service = *service;

@@ -150,11 +150,11 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 	if (served && !taken && !(entry->flow.answered & ANSWERED_DIRECT) && !is_retry_due(scratch, settings))
 		return STEP_TRACK_UNCONFIRMED_REQUEST;
 	/*
-	 * Choose the fallback in case no other target is available: REASON_NONE keeps the current target, and any other
-	 * reason refuses the packet.
+	 * Decide what happens if no other target is available. Refuse the packet if the current target is unusable.
+	 * Otherwise keep the current target (REASON_NONE).
 	 *
-	 * ANSWERED_DIRECT is no reason to refuse. It means that this client port had a connection to the target that
-	 * bypassed the VIP, but that connection may have ended by now.
+	 * A conflict with a direct connection (flow/direct.h) does not make the target unusable, because that
+	 * connection may have ended.
 	 */
 	scratch->reason = taken ? REASON_REPLY_TAKEN : served || !is_syn(packet) ? REASON_NONE : REASON_NO_TARGET;
 	if (movable)
@@ -298,8 +298,8 @@ static __always_inline void count_retry(__u32 proxy, __u32 target, bool was_sile
 /*
  * Reopens the flow with another target.
  *
- * The caller must first set scratch->reason, which decides what happens if there is no other target. REASON_NONE keeps
- * the current target, and any other value refuses the packet.
+ * If there is no other target, the packet is refused with scratch->reason. To keep the current target instead, set
+ * scratch->reason to REASON_NONE before the call.
  */
 __noinline enum step reselect_target(hook_context *context, struct scratch *scratch)
 {

@@ -136,8 +136,8 @@ __noinline bool trace_matches(bool is_handled)
 }
 
 /*
- * Finds out whether "reason" explains why Weir forwarded or dropped the traced packet. The data path already counts
- * packets by reason, so it is enough to watch that counter. This costs untraced packets nothing.
+ * Detects whether the traced packet was counted under "reason", by comparing the counter before and after. This method
+ * adds no cost to untraced packets.
  *
  * Call this function twice:
  * 1. Before processing the packet, to save the counter's value.

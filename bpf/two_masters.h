@@ -137,8 +137,8 @@ static __always_inline bool is_first_attempt(const struct packet *packet, const 
 	if (!dropped || now - *dropped > announcement_age)
 		return !bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
 	/*
-	 * This neighbour has repeated an ARP or NDP request that we ignored. A repeat within half a second is too early
-	 * to be a retry, so ignore it too. (Linux can send two requests at once for an IPv6 gateway; see rt6_probe().)
+	 * Treat a second request within 0.5 s as a duplicate, and ignore it like the first. Linux can send two NDP
+	 * requests at once for a gateway; see rt6_probe().
 	 */
 	if (now - *dropped < settings->hz / 2)
 		return true;

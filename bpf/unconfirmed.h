@@ -81,12 +81,12 @@ static __always_inline bool may_await_upgrade(hook_context *context, struct scra
 	    !to_listener_port(key) && is_target_host(packet->family, key->source))
 		return true;
 	/*
-	 * The egress program can still translate a plain NAT reply to a remote client, so let that reply pass at
-	 * ingress. An upgrade replaces the egress program last, so that program still has the old flow table.
+	 * An upgrade replaces the egress program last, so that program still knows the old flows. If the reply will
+	 * reach the egress program later, let the reply pass now.
 	 */
 	if (!hook_is_egress(packet) && !is_own_address(packet->family, key->destination))
 		return false;
-	/* No later program can translate this reply: it is already at egress, or its client runs on this host. */
+	/* Drop a target's TCP reply, unless it is an RST or belongs to a connection that bypasses the VIP. */
 	return !is_udp(packet) && !(packet->flags & PACKET_LATER_FRAGMENT) && !(packet->tcp_flags & TCP_RST) &&
 	       is_target(packet->family, key->source, key->source_port) && !is_known_direct_reply(context, packet);
 }
@@ -121,8 +121,8 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 }
 
 /*
- * A client's packet can match two flows, for example if the client reuses its port: a half-open flow, and an
- * established or replicated one. Returns true if the packet belongs to the half-open flow.
+ * Chooses between two flows that match a client's packet, for example because the client has reused its port. Returns
+ * true for the half-open flow, and false for the established or replicated flow.
  */
 static __always_inline bool belongs_to_half_open_flow(hook_context *context, const struct packet *packet,
 						      const struct flow *flow)
@@ -131,7 +131,7 @@ static __always_inline bool belongs_to_half_open_flow(hook_context *context, con
 		return true;
 	if (flow->state == FLOW_SYN_SENT || flow->state == FLOW_SYN_RECEIVED)
 		return mode_completes_handshake(context, packet, flow);
-	/* If Weir first saw this flow mid-stream (PICKED_UP), its target is only a guess. Prefer the other flow. */
+	/* A flow that Weir picked up mid-stream has only a guessed target, so prefer the established flow. */
 	return !is_in(PICKED_UP, flow->state);
 }
 

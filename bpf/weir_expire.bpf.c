@@ -103,8 +103,8 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 static __always_inline bool has_failed(const struct flow *flow)
 {
 	/*
-	 * In NAT, ANSWERED_UNPROVEN means that a reply arrived on an unexpected interface. The handshake may have
-	 * succeeded, so report no failure. In DSR, the flag is always set and so says nothing about the handshake.
+	 * Report no failure if the target answered on an unexpected interface (ANSWERED_UNPROVEN), because the
+	 * handshake may have succeeded. Ignore that flag for DSR flows, which always have it.
 	 */
 	return is_in(IN_HANDSHAKE, flow->state) && (!(flow->answered & ANSWERED_UNPROVEN) || flow->mode & MODE_DSR);
 }

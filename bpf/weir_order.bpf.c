@@ -148,8 +148,7 @@ __noinline bool order_prefetch(__u32 first)
 		if (!bucket)
 			return false;
 		/*
-		 * The flow may be in either of two adjacent slots, so prefetch both. An IPv6 flow occupies two slots,
-		 * so passing FAMILY_V6 does that, whatever this flow's real family is.
+		 * The flow may be in either of two adjacent slots. Always pass FAMILY_V6, which prefetches two slots.
 		 */
 		bucket_prefetch(bucket, pair_of(ids[i]), FAMILY_V6);
 	}

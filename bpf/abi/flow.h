@@ -179,11 +179,11 @@ struct flow {
 	};
 	__be16 source_port; /* MODE_FULL_NAT: the port that replaces client_port; 0 in other modes */
 	/*
-	 * The source address for full NAT: an index in the map "sources", or SOURCE_VIP to use the VIP. Always 0 in
-	 * plain NAT.
-	 *
-	 * Direct server return translates no address, but also sets SOURCE_VIP. This value makes the duplicate check
-	 * compare VIPs, so flows to different VIPs do not count as duplicates.
+	 * The source address of the flow's packets to the target, by forwarding mode:
+	 * - Full NAT: an index in the map "sources", or SOURCE_VIP to use the VIP.
+	 * - Plain NAT: always 0.
+	 * - Direct server return: always SOURCE_VIP, although no address is translated. With this value, flows that
+	 *   differ only in their VIP can coexist in the table.
 	 */
 	__u8 source;
 	__u8 mode;	    /* enum flow_mode */
@@ -217,8 +217,9 @@ _Static_assert(__builtin_offsetof(struct flow, family) == __builtin_offsetof(str
  */
 #define ANSWERED_UNPROVEN 1
 /*
- * The client is already connected to this target directly (not through a VIP), from the same port. The target would
- * confuse the two connections; see flow/direct.h. So a retransmitted SYN goes to another target, if one is available.
+ * Set if the client already has a direct connection (without a VIP) to this target, from the same port. The target
+ * could not tell the two connections apart, so the flow needs another target. Weir tries to switch when the client
+ * retransmits its SYN. See flow/direct.h.
  */
 #define ANSWERED_DIRECT 2
 /*

@@ -181,8 +181,8 @@ struct hello_set {
 	__u16 opened_as[HELLO_WAYS];	    /* each entry's serial number, which is used to find the oldest entry */
 	__u32 hash[HELLO_WAYS];
 	/*
-	 * The SYN cookies of connections evicted from this bucket. Their buffered data is lost, so Weir must recognize
-	 * and reset them.
+	 * Identifies the connections that were evicted from this bucket, by SYN cookie. An evicted connection has lost
+	 * its buffered data, so Weir must reset it.
 	 */
 	__u32 evicted[HELLO_EVICTED_NOTES];
 	/* Caches each client's exact MSS, because a SYN cookie has room only for a rounded value. */
@@ -200,7 +200,8 @@ struct target_options {
 	__u32 mss_seen;	   /* when a target last announced this MSS */
 	__u32 mss_lowered; /* when the field "mss" last decreased, in jiffies */
 	__u32 declines_sack;
-	__u32 sack_seen;   /* when a target last refused SACK; Weir then stops offering SACK for a day */
+	/* The last time that a target refused SACK. Weir stops offering SACK for a day afterwards. */
+	__u32 sack_seen;
 };
 WEIR_ASSERT_SIZE(struct target_options, 20);
 

@@ -65,10 +65,12 @@ struct own_address {
 WEIR_ASSERT_SIZE(struct own_address, 20);
 
 /*
- * The key of the map "announcements". If two VRRP masters claim one IP address, that map helps to decide which master
- * answers ARP and NDP requests; see two_masters.h. The map stores two kinds of timestamps:
- * - If "mac" is zero: when the other master announced the address.
- * - Otherwise: when this host ignored a request from the neighbour with that MAC.
+ * The key of the map "announcements", which decides who answers ARP and NDP requests during a VRRP split brain. See
+ * two_masters.h.
+ *
+ * The map's value is a timestamp. There are two kinds of entries:
+ * - An entry with a zero MAC records the other master's announcement of the address.
+ * - An entry with a neighbour's MAC records a request from that neighbour that this host ignored.
  */
 struct announcement_key {
 	struct own_address address;
@@ -264,10 +266,7 @@ struct expiry {
 	__u32 counting; /* the number of half-open flows that the current scan has found so far */
 	__u32 cursor;	 /* the next bucket to scan */
 	__u32 jiffies;	 /* the timer copies jiffies here for user space to read */
-	/*
-	 * The progress of a request to send keepalive probes on all idle flows (ORDER_PROBE_ALL): the number of buckets
-	 * that the timer has yet to visit.
-	 */
+	/* The number of buckets left to scan for ORDER_PROBE_ALL, which sends keepalives on all idle flows. */
 	__s64 unmarked;
 };
 WEIR_ASSERT_SIZE(struct expiry, 80);

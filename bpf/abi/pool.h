@@ -27,7 +27,10 @@ struct load {
 	 * of that order, or 0 before the first use.
 	 */
 	__u32 port_secret;
-	/* The current position in the cycle of source ports, per NAT source address (flow.source % PORT_ROTATIONS). */
+	/*
+	 * The position of the next source port in the shuffled order. There are several counters, and the flow's NAT
+	 * source address selects one.
+	 */
 	__u16 port_counters[PORT_ROTATIONS];
 	__u32 pad[2];
 };
@@ -70,8 +73,8 @@ struct persistence {
 	__be16 port;   /* the server port of the client's latest connection */
 	__u16 family;  /* the server's address family, or 0 if an operator has cleared the entry */
 	/*
-	 * When the client's latest connection began, or when an operator cleared the entry. Only a connection that
-	 * begins later may bind the client to another server.
+	 * The time of the client's latest connection, in jiffies. An older connection cannot overwrite this entry.
+	 * Clearing the entry also sets this time.
 	 */
 	__u32 since;
 	__u32 expires;

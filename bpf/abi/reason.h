@@ -75,7 +75,7 @@
 	X(HALF_OPEN_EVICTED, 24, FORWARDED, WARN, "A SYN flood, or more concurrent handshakes than the flow table can hold.") \
 	/* A reply arrived on the wrong interface, so it may be forged. */ \
 	X(REPLY_UNPROVEN, 25, FORWARDED, WARN, "Replies arrive on another interface than the route to the target uses: make the routing symmetric.") \
-	/* All targets of the group have weight zero, or the flow's target was removed. */ \
+	/* The packet has no target: all weights are zero, or the flow's target was removed. */ \
 	X(NO_TARGET, 26, DROPPED, BAD, "All weights of the group are zero, or the target was removed: see the reasons in the table of targets.") \
 	/* The group has targets, but none in the client's address family. */ \
 	X(NO_TARGET_OF_FAMILY, 27, DROPPED, BAD, "The group has no target of the clients’ address family (IPv4 or IPv6): add one.") \

@@ -123,7 +123,10 @@ WEIR_ASSERT_SIZE(struct group, 8);
 
 /* The per-CPU buffer in which an RST or an ICMP error is built, see output/reject.h. */
 struct answer {
-	/* The rate limit for ICMP errors: the time at which its token bucket is full again; see select/limit.h. */
+	/*
+	 * Rate-limits ICMP errors with a token bucket (select/limit.h). Holds the time at which the bucket will be full
+	 * again.
+	 */
 	__u64 full_at;
 	/*
 	 * The IP packet of the RST or ICMP error. It never exceeds 1,280 bytes, but the BPF verifier cannot prove that.

@@ -72,7 +72,7 @@ enum handshake_event {
 
 /* The handshake counters for one proxy and one target. struct target_counters has the sums over all proxies. */
 struct handshake_counts {
-	__u64 events[HANDSHAKE_EVENTS]; /* by enum handshake_event */
+	__u64 events[HANDSHAKE_EVENTS]; /* indexed by enum handshake_event */
 };
 WEIR_ASSERT_SIZE(struct handshake_counts, 40);
 
@@ -89,8 +89,8 @@ struct target_counters {
 	__u32 hop_checked; /* when "hop" was looked up */
 	__u32 hop_arrival; /* the ingress interface that was used in the route lookup for "hop" */
 	/*
-	 * Several proxies can share a target. The first PROXY_SLOTS proxies to use it get fast counters in this struct;
-	 * see count_traffic(). These are their IDs, or 0 for a free slot.
+	 * The IDs of the proxies that have a counter in "proxy_traffic"; 0 marks a free slot. The slots go to the first
+	 * proxies that use this target. See count_traffic().
 	 */
 	__u32 proxies[PROXY_SLOTS];
 	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* element i counts the traffic of proxies[i] */

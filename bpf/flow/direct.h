@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Tracks direct connections: TCP connections that are routed through this host to a target's own address,
- * without a VIP. (This is unrelated to direct server return.)
+ * Tracks direct connections: TCP connections that are routed through this host to a target's own address, without a
+ * VIP. (This is unrelated to direct server return.)
  *
- * A client may use one source port both for a direct connection and for a connection to the VIP. If both reach
- * the same target, their replies have identical addresses and ports. So the TC program records each direct
- * connection when it sees a packet from the client. The record solves two problems:
+ * A client may use one source port both for a direct connection and for a connection to the VIP. If both reach the same
+ * target, their replies have identical addresses and ports. So the TC program records each direct connection when it
+ * sees a packet from the client. The record solves two problems:
  *
- * 1. The VIP connection came first, and its flow is still in the table. The direct connection's SYN-ACK matches
- *    that flow, and would wrongly be translated. With the record, Weir leaves the SYN-ACK unchanged.
+ * 1. The VIP connection came first, and its flow is still in the table. The direct connection's SYN-ACK matches that
+ *    flow, and would wrongly be translated. With the record, Weir leaves the SYN-ACK unchanged.
  *
- * 2. The direct connection came first, and Weir now forwards the VIP connection's SYN. The target takes the SYN
- *    for part of the direct connection, and answers with a bare ACK. The client would answer that unexpected
- *    ACK with an RST (RFC 9293 section 3.5.1), which would kill the direct connection. With the record, Weir
- *    prevents this exchange, and sends the client's next SYN to another target.
+ * 2. The direct connection came first, and Weir now forwards the VIP connection's SYN. The target takes the SYN for
+ *    part of the direct connection, and answers with a bare ACK. The client would answer that unexpected ACK with an
+ *    RST (RFC 9293 section 3.5.1), which would kill the direct connection. With the record, Weir prevents this
+ *    exchange, and sends the client's next SYN to another target.
  *
  * A direct connection has no record, and so no protection, in these cases:
  * - The client's packets bypass this host.
@@ -22,8 +22,8 @@
  *
  * UDP is not tracked, because its replies cannot be told apart.
  *
- * A client can avoid all of these conflicts by using two different source ports. For TCP, it also helps to route both
- * connections through Weir.
+ * A client can avoid all of these conflicts by using two different source ports. For TCP, it also helps to make sure
+ * that the direct connection does not bypass this host.
  */
 #ifndef WEIR_FLOW_DIRECT_H
 #define WEIR_FLOW_DIRECT_H

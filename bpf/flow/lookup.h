@@ -198,7 +198,7 @@ static __always_inline bool flow_find_fast(struct found_flow *found, struct flow
 	 */
 	way = second_way(found->id, expected);
 	found->id = flow_id(found->id >> WAY_BITS, way);
-	/* Prefetch the bucket in case this slot misses too. Only IPv6 lookups miss often enough to benefit. */
+	/* Prefetch the whole bucket in case the caller has to search it. This pays off only for IPv6. */
 	if (expected == FAMILY_V6)
 		bucket_prefetch(bucket, way, FAMILY_V6);
 	return match_short_key(found, &bucket->flows[way], key, direction) && state_of(found->word) != FLOW_REPLACED;

@@ -64,10 +64,10 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	/* Whether a half-open flow lives until the client's second SYN retransmission, at 3 s. */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	/*
-	 * If a target is silent, Weir switches targets when the client retransmits its SYN:
-	 * - The normal timeout is 0.5 s, so Weir switches at the first retransmission (1 s).
-	 * - With session persistence, the first target gets 1.5 s, so Weir switches at the second retransmission (3 s).
-	 *   This requires has_time.
+	 * How long to wait for a silent target before trying another: normally 0.5 s. With session persistence, the
+	 * client's usual target gets 1.5 s, if the SYN timeout allows it.
+	 *
+	 * The retry itself happens with the client's next SYN, which arrives after 1 s or 3 s.
 	 */
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
 

@@ -53,8 +53,8 @@ __noinline bool shadow_resolve_target(struct flow_entry *entry)
 		key.port = 0;
 		portless = bpf_map_lookup_elem(&target_indices, &key);
 		/*
-		 * If both targets exist, choose the portless target only if the listener has several ports and
-		 * preserves the destination port.
+		 * Two targets can match, for example 10.0.0.1:80 and 10.0.0.1 without a port. Prefer the exact match,
+		 * unless the listener passes its destination ports through unchanged.
 		 */
 		if (portless && (!index || listener_keeps_port(entry)))
 			index = portless;

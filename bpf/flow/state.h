@@ -58,7 +58,7 @@
 #include "flow/totals.h"
 
 enum flow_event {
-	ON_FLAGS, /* sets flags on the flow, but keeps its state */
+	ON_FLAGS, /* sets flags on the flow, without changing its state */
 	ON_REOPENING_ENDED, /* the client is no longer trying to reconnect from this port; clears FLOW_REOPENING */
 	ON_FIRST_PACKET, /* the flow's first packet after a takeover from a peer; clears FLOW_PROMOTED */
 	ON_SYN_ACK,

@@ -43,7 +43,7 @@ static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, 
 			      (__u64)address[2] << 32 | address[3]);
 	struct port_set *set = port_set_of((hash >> 32) * settings->port_sets >> 32 << SLOT_BITS);
 
-	/* The token identifies both the address and the current period of PROOF_SECONDS. It grows by 1 each period. */
+	/* Add the current time period to the address's hash, so that a stored token expires. */
 	*present = hash + bpf_jiffies64() / (PROOF_SECONDS * settings->hz);
 	return set ? &set->proof : NULL;
 }
@@ -53,7 +53,7 @@ __noinline bool is_proven(struct flow_key *key)
 	const struct settings *settings = settings_find();
 	__u32 present = 0, *proof = key ? proof_find(key->source, &present, settings) : NULL;
 
-	/* Accept this address's token from the current period of PROOF_SECONDS, or from the previous period. */
+	/* The stored proof is valid if it was made in the current time period or the previous one. */
 	return proof && present - *proof <= 1;
 }
 

@@ -115,7 +115,10 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 	 */
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :
-		    /* An intact IPv4 header sums to zero. Subtract it only if its options were removed above. */
+		    /*
+		     * A valid IPv4 header sums to zero, so removing it leaves skb->csum correct. An update is needed
+		     * only if the header has lost its options above.
+		     */
 		    options &&
 			    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct iphdr), BPF_F_RECOMPUTE_CSUM))
 		return false;

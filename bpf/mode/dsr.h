@@ -23,8 +23,8 @@
 #include "select/listener.h"
 
 /*
- * The assumed size of the initial TCP window, in bytes. The last ACK of a handshake can get lost. So Weir also accepts
- * a later client segment in its place, if the segment starts within this many bytes of the SYN.
+ * The assumed size of the initial TCP window, in bytes. Any client segment in this window completes the handshake,
+ * because the final ACK itself may have been lost.
  */
 #define FIRST_WINDOW 65536
 

@@ -144,8 +144,8 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
 	/*
-	 * If the flow uses the VIP as its NAT source address, the reply's destination is the VIP. For all other flows,
-	 * a reply lookup ignores the VIP that is set here.
+	 * Use the reply's destination as the VIP. The lookup reads this field only for flows whose NAT source address
+	 * is the VIP (SOURCE_VIP).
 	 */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;
@@ -201,15 +201,16 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 	if (!is_full_nat(&entry->flow) || !(packet->tcp_flags & TCP_RST) || entry->flow.state != FLOW_SYN_SENT ||
 	    entry->flow.answered & ANSWERED_RESET)
 		return false;
-	/* This RST frees the NAT port on the target. Keep the flow, so that the client's next SYN uses that port. */
+	/* Keep the flow despite the RST, so that the client's next SYN gets the same NAT port. */
 	entry->flow.answered |= ANSWERED_RESET;
 	record_write(entry, HALF_OPEN);
 	return true;
 }
 
 /*
- * Whether the target could mistake this packet for part of an older connection from the same NAT port. Until the target
- * sends its SYN-ACK, only SYNs and RSTs are safe to forward.
+ * Whether a client's packet must be held back because the target has not sent its SYN-ACK yet. The target may still
+ * have an old connection from the same NAT port, and could accept the packet on that connection. SYNs and RSTs are
+ * exempt.
  */
 static __always_inline bool full_nat_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {

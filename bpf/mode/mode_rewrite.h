@@ -58,10 +58,8 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 }
 
 /*
- * Returns the "digest" argument for flow_is_unchanged(). The value itself means nothing.
- *
- * "rewrite" is copied from a flow record without a lock, so the caller must check afterwards that the record was not
- * reused. Passing a value that depends on the copied fields keeps the CPU from running that check too early.
+ * Combines the fields of "rewrite" into the "digest" argument for flow_is_unchanged(). The digest is only a read
+ * barrier: it forces the CPU to finish loading these fields before the flow record is validated.
  */
 static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {

@@ -53,7 +53,7 @@ static __always_inline __u32 covering_mask(__u32 number)
 /* A pseudorandom permutation of the range 0 to "last", keyed by "secret". */
 static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 {
-	/* The hash below needs a range whose size is a power of two. 0..mask is the largest one that fits. */
+	/* Round the size of the range down to a power of two, which the hash below requires. */
 	const __u32 mask = covering_mask(last + 1) >> 1;
 
 #pragma unroll
@@ -61,8 +61,8 @@ static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 		const __u32 mixed = (number + (secret >> 6 * round)) * 0x9e35 & mask;
 
 		/*
-		 * The hash leaves out the numbers above "mask". Reverse the whole range after each round, so that those
-		 * numbers get their turn in the next round.
+		 * The hash shuffles only the lower part of the range, 0..mask. So reverse the range after each round,
+		 * which moves the upper part down to be shuffled next.
 		 */
 		number = last - (number <= mask ? mixed ^ mixed >> (7 - round) : number);
 	}

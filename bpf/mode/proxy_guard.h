@@ -43,8 +43,8 @@
 #define FIN_WAIT_SECONDS 55 /* a target keeps its socket at least this long after its FIN (Linux's default is 60 s) */
 
 /*
- * Wait at most 1/10 s for a target to confirm that a peer's connection still exists; see shadow_awaits_reply(). The
- * target's answer may be routed to another node, and never arrive here.
+ * The timeout of shadow_awaits_reply() is 1/10 s. A timeout is needed because the target's reply may be routed to
+ * another node.
  */
 #define GUARD_TIMEOUT_DIVISOR 10
 
@@ -113,21 +113,17 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
-		 * A client may need to retransmit data after its FIN. But once the target's socket is gone, a data
-		 * packet with a valid SYN cookie acts as a replay of the handshake's ACK, and opens a new connection
-		 * (see the top of this file). So allow the data only in two safe cases:
-		 * - Weir knows the FIN's sequence number. Weir can then recognize the target's final ACK, and block the
-		 *   client's data from that moment on.
-		 * - The target sent its FIN first. Its socket then stays in TIME-WAIT, and rejects a replayed
-		 *   handshake.
+		 * Allow the client to retransmit data after this FIN, if that is safe. It is safe in two cases:
+		 * - Weir knows the FIN's sequence number, and so can detect when the target closes its socket.
+		 * - The target closed first, so its TIME-WAIT state rejects any replayed handshake.
 		 */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
 	} else if (!is_spliced(flow) && (!is_known || bpf_ntohl(tcp->seq) + tcp_payload_length(packet, tcp) + 1 !=
 							      flow->fin_acknowledgment)) {
 		/*
-		 * Weir detects that the target has closed by watching for the ACK of the client's first FIN. This
-		 * second FIN may have another sequence number, which makes that detection unreliable.
+		 * The client has sent another FIN, perhaps with a different sequence number. Weir no longer knows which
+		 * FIN the target will acknowledge, and so cannot detect the end of the connection.
 		 */
 		flow->answered &= ~GUARD_FIN_TRUSTED;
 	}
@@ -151,25 +147,23 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 }
 
 /*
- * Whether to keep blocking the client during the takeover of a peer's flow.
+ * Delays the takeover of a peer's flow, until the target has had time to confirm that the connection is still open. The
+ * peer may have failed before it could report a close.
  *
- * The peer may have failed to report that the connection closed, so Weir probes the target first. The first call starts
- * a short wait for the target's answer.
+ * The first call starts the delay. Returns true while the client's packets must be blocked.
  */
 static __always_inline bool shadow_awaits_reply(struct flow_entry *entry, const struct settings *settings)
 {
 	struct flow *flow = &entry->flow;
 
-	/* Forging a PROXY header needs a valid SYN cookie. Once the flow's cookie has expired, skip the wait. */
+	/* An old flow needs no delay. Its SYN cookie has expired, so its handshake cannot be replayed. */
 	if (age_seconds(flow, settings) >= TARGET_COOKIE_SECONDS)
 		return false;
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Mark the wait as started.
-	 *
-	 * may_be_closed() will also read this field, as the time of the target's FIN. There, 1 means "at the start of
-	 * the flow", which is the most cautious assumption.
+	 * Any nonzero value marks the delay as started. The field doubles as the time of the target's FIN
+	 * (GUARD_FIN_AGE), so use 1: assuming an early FIN is the safe choice.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();

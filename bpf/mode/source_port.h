@@ -86,15 +86,16 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
 {
-	/* How far the SYN is ahead of the old connection, in units of 128 MiB. The slot stores no finer value. */
+	/* The SYN's sequence number minus the old connection's last one, in units of 128 MiB. */
 	__u32 ahead =
 		((sequence >> TIME_WAIT_SEQUENCE_SHIFT) - (slot.rest >> TIME_WAIT_CLOCK_BITS)) % TIME_WAIT_SEQUENCES;
 
 	if (!is_in_time_wait(slot, settings))
 		return PORT_FRESH;
 	/*
-	 * Require a safety margin of 2 units: the old connection may have sent more data after we stored its sequence
-	 * number. The upper limit comes from TCP, which treats a lead of 2 GiB or more as being behind.
+	 * The SYN's sequence number must be between 256 MiB and 2 GiB ahead:
+	 * - The lower limit is a margin for data that the old connection sent after the slot was written.
+	 * - Beyond the upper limit, TCP's sequence comparison wraps around.
 	 */
 	return ahead >= 2 && ahead < TIME_WAIT_SEQUENCES / 2 ? PORT_TIME_WAIT : PORT_MAY_COLLIDE;
 }
@@ -123,7 +124,7 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 /*
  * Whether NAT must avoid this source port, because the target's replies could be mistaken for requests to a listener.
  *
- * Call this only if a listener uses the same port number. For any other port, it may report a false collision.
+ * The caller must already have checked that the port is a listener's port.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -132,8 +133,8 @@ __noinline bool collides_with_listener(struct flow_entry *entry)
 	if (!entry || !may_be_in_range(entry->flow.source_port))
 		return true;
 	/*
-	 * The port may be in a listener's port range. Report a collision only if the listener is on the NAT source
-	 * address. Avoiding a large range on every address could leave too few ports for NAT.
+	 * A listener's port range is unavailable for NAT only on the listener's own address. Ranges can be large, so
+	 * NAT needs those ports on all other addresses.
 	 */
 	source_address(source, &entry->flow, entry->addresses.vip, 4);
 	return listener_at(source, entry->flow.source_port, entry->flow.protocol, translated_family(&entry->flow));
@@ -229,8 +230,10 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 	if (!holder || slot.flow == (__u32)id)
 		return;
 	/*
-	 * A flow copied from a peer or during an upgrade (id >= 0) cannot switch to another port. It therefore has
-	 * priority over every holder that is not established, whatever the cost.
+	 * Evict the flow that holds the port, if either condition is true:
+	 * - Its eviction cost is low enough.
+	 * - It is not established, and the new flow needs this exact port. That applies to flows copied from a peer or
+	 *   by an upgrade (id >= 0).
 	 */
 	if (holder_cost(word, elapsed(holder->seen, jiffies()), settings) <= most ||
 	    (id >= 0 && state_of(word) != FLOW_ESTABLISHED))
@@ -238,8 +241,8 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the flow uses its VIP as its NAT source address. If so, the caller must set flow.source to SOURCE_VIP, which
- * is how lookups identify that address.
+ * Whether the flow's NAT source address equals its VIP. If so, the caller must set flow.source to SOURCE_VIP, or
+ * lookups will not find the flow.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {

@@ -28,8 +28,8 @@ static __always_inline void merge_earlier(const struct flow_order *order, __u32 
 }
 
 /*
- * Whether an upgrade has already copied this flow to the new table, and the flow has ended there since. Copying it
- * again would revive a closed connection.
+ * Whether this flow was already copied by an upgrade, and has since ended. Copying it again would revive a closed
+ * connection.
  */
 static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
 					   const struct settings *settings)

@@ -56,7 +56,7 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 /* Whether Weir gave this flow a random source port (full NAT) or a random sequence offset (SYN proxy). */
 static __always_inline bool has_random_translation(const struct flow *flow)
 {
-	/* "scales" is nonzero exactly for SYN-proxied flows. */
+	/* Only SYN-proxied flows have a nonzero "scales". */
 	return flow->source_port || flow->scales;
 }
 
@@ -67,28 +67,21 @@ static __always_inline bool has_random_translation(const struct flow *flow)
  * Whether a peer's report of a FIN or RST is about this flow, rather than an earlier connection from the same client
  * port.
  *
- * The report includes its connection's age. That age may exceed this flow's age only by a margin for replication delay.
+ * The test compares the ages of the two connections, with a tolerance for replication delay. If a valid report is
+ * rejected because it came too late, keepalive probes normally detect the close.
+ *
+ * Two kinds of flows get a larger tolerance, because keepalive probes may not work for them:
+ * - A DSR flow that was taken over from a peer. A wrong match is harmless here, because forwarding continues.
+ * - A flow with a random NAT port or sequence offset. A wrong match is unlikely here, because the caller has compared
+ *   that random value too. (With BGP, the answers to this node's probes can be routed to another node.)
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)
 {
-	/*
-	 * Be lenient with a DSR flow that this node took over from a peer:
-	 * - Rejecting a true report could leave the flow open, because keepalive probes may miss its close.
-	 * - Accepting a false report is harmless, because Weir keeps forwarding the flow's packets.
-	 */
 	bool is_inherited_dsr = flow->mode & MODE_DSR && flow->probes & PROBE_INHERITED;
-	/*
-	 * Also be lenient if the flow has a random NAT port or sequence offset. The caller has compared that value with
-	 * the peer's report, so a mix-up with an earlier connection is already unlikely.
-	 *
-	 * Full NAT with BGP needs this leniency, because only the peer's report reveals a close there. The answers to
-	 * this node's keepalive probes are routed to another node.
-	 */
 	__u32 margin = is_inherited_dsr || has_random_translation(flow) ? MAX_REPORT_DELAY_SECONDS * settings->hz :
 									  settings->hz / 2;
 
-	/* This check can reject a valid but late report. Keepalive probes then detect the closed connection. */
 	return order->age <= elapsed(flow->created, now) + margin;
 }
 

@@ -23,7 +23,10 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 	flow_change(id, flow_word(&entry->flow), event, entry->flow.flags);
 }
 
-/* Whether our flow is young enough to be the connection that a peer reports, allowing for the report's delay. */
+/*
+ * Whether our flow may be the same connection that a peer reports. If our flow is much older than the reported age, it
+ * must be an earlier connection from the same port.
+ */
 static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
 					    const struct flow_entry *entry, const struct settings *settings)
 {

@@ -62,9 +62,8 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
 	/*
-	 * Make the packet look like a fragment, because our XDP program passes all fragments on to TC. The packet is
-	 * about to be re-injected at ingress for TC to split, and XDP may see it first. The SPLIT_MARK set above is not
-	 * enough, because XDP cannot read skb->cb.
+	 * The packet is about to be re-injected at ingress, where XDP must leave it for TC to split. XDP cannot see
+	 * SPLIT_MARK, but always leaves fragments to TC. So mark the packet as a fragment.
 	 */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;
@@ -99,8 +98,8 @@ __noinline int fragment_packet(hook_context *context, struct scratch *scratch)
 		if (!is_fragment(packet) && !complete_checksum(context, packet, crosses))
 			return drop(REASON_REWRITE_FAILED);
 		/*
-		 * Leave room for the fragment header that translation to IPv6 will add. For a packet that is already a
-		 * fragment, "mtu" allows for that header; see mtu_before_translation().
+		 * Translation to IPv6 adds a fragment header, so subtract its size. If the packet is already a
+		 * fragment, mtu_before_translation() has done that.
 		 */
 		if (!mark_for_split(context, packet,
 				    mtu - (crosses && !is_fragment(packet) ? sizeof(struct ipv6_fragment) : 0)))

@@ -45,8 +45,7 @@ static __always_inline enum reason fib_failure_reason(long result, const struct 
 /*
  * Returns the MTU of an interface, or 0 if the interface does not exist.
  *
- * The slow path skips the size check for a next hop with MTU 0. The exception is link_local_obstacle(), which treats
- * every packet as too large.
+ * Most callers treat an MTU of 0 as unlimited. Only link_local_obstacle() takes it literally.
  */
 static __always_inline __u16 interface_mtu(hook_context *context, __u32 interface)
 {

@@ -243,8 +243,8 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
 	/*
-	 * The kernel cancels checksum offload when a packet's headers are removed. So make the packet HEADERS_MAX bytes
-	 * too long, and then cut that many bytes from the front.
+	 * There is no helper that cancels checksum offload, but removing a packet's headers has that side effect. So
+	 * add HEADERS_MAX spare bytes, and then remove as many bytes from the front.
 	 */
 	return !bpf_skb_change_tail(context, ETH_HLEN + HEADERS_MAX + length, 0) &&
 	       !bpf_skb_adjust_room(context, -HEADERS_MAX, BPF_ADJ_ROOM_MAC, 0);
@@ -313,9 +313,8 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {
 	/*
-	 * For an IPv6 client on this host, the ICMP error always carries an MTU of 1280 bytes. Linux takes that
-	 * client's path MTU from the interface that has the VIP, and accepts the error only if it carries a lower MTU
-	 * than that interface's. So the safest value is the IPv6 minimum.
+	 * Always report the minimum MTU to an IPv6 client on this host. Linux ignores the error unless it lowers the
+	 * client's current path MTU, which Weir does not know.
 	 */
 	return packet->family == FAMILY_V6 && (packet->interface == LOOPBACK_INTERFACE || hop->mtu < IPV6_MINIMUM_MTU) ?
 		       IPV6_MINIMUM_MTU :

@@ -78,8 +78,8 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
 }
 
 /*
- * Whether a packet for this host must be delivered through the loopback interface. For example, Linux accepts a packet
- * with a local source address only there.
+ * Whether a packet for this host must be delivered through the loopback interface. For example, on any other interface
+ * Linux drops packets that have a local source address.
  */
 static __always_inline bool needs_loopback(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {

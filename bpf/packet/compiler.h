@@ -28,7 +28,8 @@ static __always_inline bool is_x86(void)
 }
 
 /*
- * A cheap read barrier. Returns "pointer" unchanged, but reads through the result happen after the load of "value".
+ * A cheap read barrier. Returns "pointer" unchanged. The CPU will load "value" before it dereferences the returned
+ * pointer.
  *
  * Call this before testing "value". Inside "if (value == 1)", for example, the compiler may pass the constant 1 instead
  * of the loaded value, and the barrier would have no effect.

@@ -74,8 +74,8 @@ __noinline enum reason fragment_load_ports(struct packet *packet)
 	const struct fragment *fragment = packet ? fragment_find(packet) : NULL;
 
 	/*
-	 * If the ports are unknown, the first fragment is late or has taken another path. Weir cannot have skipped it:
-	 * the ports of every first fragment are stored, even for traffic that is not load balanced.
+	 * Weir stores the ports of every first fragment that it sees, even for unrelated traffic. If the ports are
+	 * missing, the first fragment is late or has taken another path.
 	 */
 	if (!packet || !fragment || !fragment->destination_port)
 		return REASON_FRAGMENT_UNKNOWN;

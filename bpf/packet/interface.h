@@ -40,7 +40,7 @@ static __always_inline __u32 bond_of(__u32 interface)
 	return link && link->master ? link->master : interface;
 }
 
-/* Whether an interface no longer has any listener, so that it serves only existing connections. */
+/* Whether all listeners were removed from an interface. Such an interface serves only existing connections. */
 __noinline bool is_retiring(__u32 interface)
 {
 	struct retiring_link key = { .interface = bond_of(interface) };

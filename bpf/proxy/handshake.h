@@ -94,8 +94,8 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 	if (!should_send)
 		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * Weir sends the PROXY header by overwriting this packet. If the client's data cannot share that packet, save
-	 * the data first: a clone re-enters at ingress, and is forwarded after the header.
+	 * This packet is about to be overwritten with the PROXY header. If the client's data does not fit behind the
+	 * header, clone the packet first. The clone re-enters at ingress, and delivers the data later.
 	 */
 	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
 		count_reason(REASON_REWRITE_FAILED);

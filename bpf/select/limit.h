@@ -110,7 +110,7 @@ static __always_inline bool limit_target(__u32 target, const struct settings *se
 	return !full_at || limit_take(full_at, settings->target_rate, cost, cost * settings->target_burst, action);
 }
 
-/* Whether a rate limit applies to this flow. Limits that count handshakes do not apply to UDP. */
+/* Whether a rate limit applies to this flow. UDP is exempt if the limit is on completed handshakes. */
 static __always_inline bool limit_applies(bool source, const struct flow_entry *entry, const struct settings *settings)
 {
 	return entry->flow.protocol == IPPROTO_TCP ||

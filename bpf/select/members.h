@@ -36,7 +36,7 @@
  * each loop iteration separately.
  */
 #define SLOTS_PER_PART 96
-/* The loop bound of has_slot(). 86 parts of 96 slots cover 8,209 slots, the largest Maglev table that it searches. */
+/* The loop bound of has_slot(). It is enough for a Maglev table of 8,209 slots, the largest that is searched. */
 #define PARTS_SEARCHED 86
 
 /* Returns the 16-bit value at this position in the map "members", or -1 if the position is out of range. */

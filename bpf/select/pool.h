@@ -167,9 +167,8 @@ static __always_inline int datagram_target(const struct packet *packet, const st
 					   struct choice *choice, const __u64 *turn)
 {
 	/*
-	 * Use a counter or a hash, so that the choice is repeatable. If the fast path cannot reach the chosen target,
-	 * the slow path chooses again. A random second choice would usually differ, so that target would get too little
-	 * traffic.
+	 * Do not use a random number here. The slow path may repeat this selection for the same datagram, and a
+	 * different result would skew the targets' shares.
 	 */
 	const __u64 number = turn ? READ_ONCE(*turn) : hash_mix(choice->slot, packet->identification);
 

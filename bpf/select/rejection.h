@@ -33,10 +33,9 @@ __noinline bool is_rejected(struct packet *packet, enum reason reason)
 		return false;
 	service = listener_find(packet);
 	/*
-	 * For REASON_NO_TARGET and REASON_NO_TARGET_OF_FAMILY, answer only if select_slot() fails too (returns
-	 * nonzero), which confirms that the listener has no usable target. The check is needed because a packet also
-	 * gets REASON_NO_TARGET if its flow came from a peer and uses a target unknown to this node. That connection
-	 * may be healthy, and an RST would break it.
+	 * Before rejecting the client for lack of a target, confirm with select_slot() that the listener really has
+	 * none. The reason code alone is not enough: it is also used for a peer's healthy connection whose target this
+	 * node does not know.
 	 */
 	return service && service->flags & SERVICE_REJECT &&
 	       (reason == REASON_OWN_CLIENT || reason == REASON_TARGET_FULL ||

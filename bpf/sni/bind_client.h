@@ -166,9 +166,9 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * Offset 0 marks a client's first segment with a valid cookie, which normally opens a connection. If SNI
-	 * routing already has a flow for these ports, the segment could belong to that flow. Then open a connection
-	 * only if the client has sent a new SYN (FLOW_REOPENING).
+	 * An offset of 0 means that this is the client's first segment, and that its cookie is valid. Open a
+	 * connection, unless one exists already. If the client has sent a new SYN (FLOW_REOPENING), the existing
+	 * connection does not count.
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
@@ -249,8 +249,8 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the timer for SNI timeouts. It works by looping a clone of this packet through a veth pair (see
-	 * tick.h). Skip a packet with IP options, because Weir also builds TCP segments from the clone.
+	 * Start the timer for SNI timeouts, which needs a clone of this packet (see tick.h). The timer uses the clone
+	 * as a template for its own TCP segments, so the packet must have no IP options.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);

@@ -56,7 +56,6 @@ static __always_inline __u32 cookie_period(__u32 hello_timeout, const struct set
 {
 	__u32 least = COOKIE_SECONDS * settings->hz;
 
-	/* A late ClientHello may still need the cookie, for example if the handshake's final ACK was lost. */
 	return hello_timeout > least ? hello_timeout : least;
 }
 

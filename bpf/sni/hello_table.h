@@ -171,8 +171,8 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
 	/*
-	 * Weir normally resets a connection that was evicted from this table, because its buffered data is lost. But
-	 * this client is sending its data from the first byte, so cancel any pending reset.
+	 * This connection may have been evicted earlier, and marked for a reset because its buffered data was lost. The
+	 * client is now resending that data, so remove the mark.
 	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;

@@ -65,12 +65,10 @@ static __always_inline void learn_sack(struct target_options *learnt, const stru
 				       const struct segment *syn_ack, const struct settings *settings)
 {
 	/*
-	 * There are two ways to tell that the target declines SACK:
-	 * - Our SYN requested SACK, and the SYN-ACK lacks it.
-	 * - SACK is already off, so our SYN did not request it, but the SYN-ACK declines window scaling.
+	 * If our SYN requested SACK, the SYN-ACK tells us directly whether the target supports it.
 	 *
-	 * The second test is indirect: a Linux target that declines SACK because it is using SYN cookies declines
-	 * window scaling too. So SACK stays off until one day after the target last declined window scaling.
+	 * While SACK is switched off, our SYNs do not request it, so watch window scaling instead. A Linux target that
+	 * is using SYN cookies declines both options together.
 	 */
 	bool declines_scale = cookie_scale(hello->cookie) != NO_SCALE && syn_ack->scale == NO_SCALE;
 

@@ -134,9 +134,11 @@ __noinline bool buffer_resize(hook_context *context, __u32 transport, __u32 leng
 	int cut = transport + 2;
 
 	/*
-	 * Weir computes the new segment's checksum itself, so any pending checksum offload must be cancelled. The
-	 * kernel does that when the headers are removed, so remove "cut" bytes. Then add the space back, because the
-	 * final resize could otherwise fail on older kernels.
+	 * The steps are:
+	 * 1. Remove the old headers. As a side effect, the kernel cancels checksum offload, which would corrupt Weir's
+	 *    own checksum.
+	 * 2. Add the removed space back. Older kernels need this for step 3.
+	 * 3. Resize the packet.
 	 */
 	return tags_pop(context) && !bpf_skb_change_tail(context, ETH_HLEN + sizeof(struct ipv6hdr) + cut, 0) &&
 	       !bpf_skb_adjust_room(context, -cut, BPF_ADJ_ROOM_MAC, 0) &&

@@ -110,8 +110,8 @@ class LauncherBuildTest {
 
     @Test
     void building_an_old_commit_does_not_change_the_working_tree(@TempDir Path directory) throws Exception {
-        // Weir builds an old commit in a separate clone, target/upgrade/old. This test leaves an empty directory there.
-        // A careless "git checkout" in that directory would act on the developer's own repository instead.
+        // Old commits are built in a clone under target/upgrade. Simulate a broken clone with an empty directory. Git
+        // commands in that directory would fall through to the enclosing repository, which must stay unchanged.
         String script = COMMIT_FUNCTION + """
                 . src/launcher/check.sh
                 ROOT=$1 TARGET=$1/target

@@ -40,7 +40,7 @@ class LauncherPackageTest {
             --arch=amd64,    | unknown value '' for --arch: use one or more of amd64,arm64
             deb              | unknown argument 'deb': the options are --format, --arch and --train
             """)
-    void a_wrong_option_is_an_error_that_lists_the_choices(String options, String error) throws Exception {
+    void the_error_for_an_invalid_option_lists_the_valid_choices(String options, String error) throws Exception {
         assertThat(bash("run_package " + options)).isEqualTo("package: " + error + "\n");
     }
 

@@ -275,8 +275,8 @@ class LauncherTest {
     }
 
     /**
-     * The error "No such file" is the sign that the launcher has skipped its ownership check. The launcher's next step
-     * is to load its helper scripts, which this test does not provide.
+     * This test installs the launcher without its helper scripts. So if the launcher gets past the ownership check, it
+     * fails with "No such file".
      */
     @ParameterizedTest
     @CsvSource({"CI=true, No such file", "CI=, root does not run files that other users can modify"})

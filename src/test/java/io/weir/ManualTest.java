@@ -78,7 +78,7 @@ final class ManualTest {
 
     /** A comment may omit the file's directory, and the extension ".java". */
     @Test
-    void all_files_mentioned_in_comments_of_the_data_path_exist() throws IOException {
+    void comments_in_the_data_path_refer_only_to_existing_files() throws IOException {
         try (Stream<Path> walk = Stream.concat(Files.walk(Path.of("bpf")), Files.walk(Path.of("src/main/java")))) {
             List<Path> files = walk.toList();
             assertThat(files.stream()

@@ -86,7 +86,7 @@ class ProgramLabTest {
 
     @Test
     @Order(2)
-    void weir_can_run_and_resize_its_tables_with_only_cap_bpf_cap_net_admin_and_cap_perfmon() throws Exception {
+    void weir_can_run_and_resize_its_tables_with_only_three_linux_capabilities() throws Exception {
         Path config =
                 Files.writeString(directory.resolve("weir.edn"), """
                 {:proxies [{:name "web"

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * The configuration changes whose duration is measured. Each change is applied to the configuration of {@link
+ * The kinds of configuration change that the benchmark times. Each change is applied to the configuration of {@link
  * LargeConfig#large}, through both the Java API and the admin API.
  */
 final class ChangeKinds {

@@ -55,17 +55,16 @@ record ControlPart(ControlBenchmark benchmark, Optional<Baseline> baseline, Opti
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        // To check scalability, each workload is compared with one that is ten times smaller. For example,
-        // tenthSizeRows.get(1000) returns the results for size 100.
-        Map<Integer, List<Row>> tenthSizeRows = new HashMap<>();
+        // To check scalability, each workload is compared with one that is ten times smaller.
+        Map<Integer, List<Row>> rowsBySize = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);
-            tenthSizeRows.put(10 * size, measured);
+            rowsBySize.put(size, measured);
             for (int i = 0; i < measured.size(); i++) {
                 Row row = measured.get(i);
-                if (tenthSizeRows.containsKey(size) && row.unit().equals("s")) {
+                if (size % 10 == 0 && rowsBySize.containsKey(size / 10) && row.unit().equals("s")) {
                     double growth =
-                            row.median(WEIR) / tenthSizeRows.get(size).get(i).median(WEIR);
+                            row.median(WEIR) / rowsBySize.get(size / 10).get(i).median(WEIR);
                     row = row.withGoal(Goal.atMost("weir / a tenth of the size", growth, MAX_GROWTH));
                 }
                 rows.accept(row.withName(row.name() + ", " + benchmark.describe(size)));

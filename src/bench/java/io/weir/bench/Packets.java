@@ -23,11 +23,11 @@ final class Packets implements Part {
 
     /**
      * Simulates a connection routed by SNI, for which Weir must rewrite TCP sequence numbers and window sizes. The
-     * sequence offset is arbitrary. The 8 encodes a window scale of 7, which is usual on Linux.
+     * sequence offset is arbitrary. The window scale is 7, as usual on Linux, and is stored plus one.
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
-    /** Goal: passing an unrelated packet to the kernel costs at most 43% of one cache miss. */
+    /** The goal for passing an unrelated packet to the kernel, as a fraction of the time of one memory access. */
     private static final double UNMATCHED_ACCESSES = 0.43;
 
     static final int XDP_PASS = 2;

@@ -29,8 +29,8 @@ final class Pools implements Part {
     private static final int CLOSED_PORT = 8001;
 
     /**
-     * The port of the target that accepts the retries. The two proxies must not share a target: the client can use one
-     * source port for both, and the target could not tell those connections apart.
+     * The open port that a refused connection is retried on. It differs from OPEN_PORT so that the benchmark's two
+     * proxies have separate targets, and their connections cannot collide.
      */
     private static final int FALLBACK_PORT = 8002;
 

@@ -14,8 +14,8 @@ final class Reloads implements Part {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
-     * The time that a reload may take per changed weight. The unit is one memory access, so that the goal scales with
-     * the machine's speed. At 100 ns per access, the limit is 0.31 ms.
+     * The goal for a reload, per changed weight. It is a multiple of the machine's memory latency, so that it scales
+     * with the machine. With a latency of 100 ns, the goal is 0.31 ms.
      */
     private static final int ACCESSES_PER_WEIGHT = 3_100;
 

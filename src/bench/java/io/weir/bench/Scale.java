@@ -31,7 +31,7 @@ final class Scale implements Part {
     private static final String SMALL_COLUMN = "1 proxy";
     private static final String LARGE_COLUMN = "large";
 
-    /** The number of unmeasured configuration changes that warm up the JIT compiler. */
+    /** The number of rounds that warm up the JIT compiler before the measurement. */
     private static final int WARM_UP_ROUNDS = 30;
 
     @Override

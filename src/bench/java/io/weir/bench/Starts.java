@@ -5,7 +5,7 @@ import io.weir.model.Plural;
 import java.util.List;
 import java.util.OptionalDouble;
 
-/** Measures how long a starting node takes until it forwards traffic, and how much memory it then uses. */
+/** Measures the time from a node's start to its first forwarded traffic, and its memory use afterwards. */
 final class Starts implements ControlBenchmark {
 
     private static final String START = "start to forwarding";

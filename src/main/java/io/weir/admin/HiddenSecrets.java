@@ -35,8 +35,8 @@ public final class HiddenSecrets {
     }
 
     /**
-     * Copies missing secrets from the running configuration into {@code tree}. So omitting a secret keeps it unchanged.
-     * To delete a secret, an API client must send null.
+     * Copies missing secrets from the running configuration into {@code tree}, so that API clients need not resend
+     * them. To delete a secret, a client must send null.
      */
     public static Object restore(Object tree, Desired running) {
         Map<String, Object> current = ConfigTree.of(running);

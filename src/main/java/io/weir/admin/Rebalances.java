@@ -51,7 +51,7 @@ public interface Rebalances {
             List<String> notes,
             List<String> clients) {}
 
-    /** A running rebalance. It resets connections only in {@link #step}. */
+    /** A running rebalance. It makes progress only when {@link #step} is called. */
     interface RunningRebalance {
 
         /** @param nowMs the time of a monotonic clock */

@@ -72,7 +72,7 @@ public interface CommandServices {
         return StateFiles.of(pinPath);
     }
 
-    /** Returns the configuration to run: the stored revision if {@code :revisions} is on, otherwise {@code own}. */
+    /** Returns the stored revision if {@code :revisions} is on. Otherwise returns the given configuration. */
     Desired effectiveConfig(Desired own, Path file);
 
     /** Sends an invitation token to a node. Returns the cluster's keyring, a NUL, and a configuration file. */
@@ -87,8 +87,7 @@ public interface CommandServices {
     /**
      * Returns the errors that a running node would report if it reloaded this file.
      *
-     * @param isReplacement true if the node may have been started with a different file, and must be found by this
-     *     file's {@code :pin-path}; false to find the node that was started with this file
+     * @param isReplacement true to find the node by the file's {@code :pin-path}, instead of by the file's name
      */
     List<String> reloadErrors(Path file, boolean isReplacement);
 

@@ -25,7 +25,7 @@ public final class ConnectionParser {
 
     private static final SerializedString[] FIELDS = ViewJson.fieldNames(ConnectionView.class);
 
-    /** The maximum number of values that follow {@code baseIndex} in a {@link ShortConnection}'s JSON array. */
+    /** The maximum number of values in a {@link ShortConnection}'s JSON array, not counting {@code baseIndex}. */
     private static final int SHORT_FIELDS = 8;
 
     private static final Protocol[] PROTOCOLS = Protocol.values();

@@ -50,7 +50,7 @@ final class Aliases {
                 : dialed;
     }
 
-    /** Returns which node last answered at this address, however long ago. */
+    /** Returns the node that last answered at this address. The result can be stale. */
     synchronized PeerAddress lastOwner(PeerAddress dialed) {
         return Optional.ofNullable(aliases.get(dialed)).map(Alias::advertised).orElse(dialed);
     }

@@ -239,7 +239,7 @@ public final class Membership implements AutoCloseable {
         return search.next(!peers().isEmpty(), links);
     }
 
-    /** Explains why no seed node answers. Empty until this node has been alone for {@code :push-pull-interval-ms}. */
+    /** Explains why no seed node answers. Empty until this node has been alone for one push-pull interval. */
     public Optional<String> isolationReason() {
         return search.isolationWarning(links);
     }

@@ -114,7 +114,7 @@ public final class Changes {
             // When the whole :sni-routes list is added or removed, report one change per route.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (!Objects.equals(before, after)) {
-            // Report one change. API clients expect this even when a whole :source-routes list is added or removed.
+            // Report any other value as a single change. This includes an added or removed :source-routes list.
             boolean needsRestart =
                     RESTART_BY_PATH.getOrDefault(path, Restart.NO).isNeeded(before, after) && isInEffect(path);
             result.add(new Change(path, text(path, before), text(path, after), needsRestart));
@@ -141,7 +141,7 @@ public final class Changes {
         return list.isEmpty() || list.getFirst() instanceof Map<?, ?>;
     }
 
-    /** Indexes routes or targets by name. Skips an item if a cheap test shows that {@code other} has it too. */
+    /** Indexes routes or targets by name. For speed, skips items that are known to be the same in {@code other}. */
     private static Map<String, Object> indexByName(List<?> maps, List<?> other) {
         Map<String, Object> items = new LinkedHashMap<>();
         for (int i = 0; i < maps.size(); i++) {

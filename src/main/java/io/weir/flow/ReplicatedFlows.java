@@ -164,8 +164,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Asks this peer to resend a flow, if it has reported that flow. Called when another peer's replica of the flow is
-     * removed. That replica may have overwritten this peer's, so the removal could leave this node with none.
+     * Asks this peer to resend a flow, if the peer has reported it. Two peers can report the same flow, but the table
+     * holds only one copy. If the other peer removes that copy, this call restores it.
      */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
@@ -268,8 +268,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Applies a FIN or RST that the peer saw just before it closed a flow. One batch can hold both changes: first "FIN
-     * seen", then "closed". On its own, {@link #apply} would handle only the last change, and lose the FIN.
+     * Applies a flow's FIN or RST flags before the flow is removed. This is needed if one batch reports both the flags
+     * and the removal, because only a flow's last change in a batch is normally processed.
      */
     private void applySkippedCloseFlags(
             List<Change> changes, long[] fingerprints, int index, long delayMillis, long now) {
@@ -348,8 +348,7 @@ final class ReplicatedFlows {
         // Both this node and the peer claim to own the flows in result.kept(). Schedule another attempt to resolve
         // these conflicts.
         result.kept().stream()
-                // The node that loses a conflict keeps the flow as a replica. A peer with an older Weir version cannot
-                // store every kind of flow, so retry only the kinds that the peer supports.
+                // Skip flows that an older peer cannot store as replicas, because it could never hand them over.
                 .filter(flow -> owners.supports(owner, flow))
                 .forEach(flow -> requests.addConflict(flows.of(flow), owners.ownBucket(flow), now));
         if (!conflicts.isEmpty()) {

@@ -13,11 +13,11 @@ import java.util.Set;
  * After a failover, makes the new master the owner of idle TCP flows, so that its limits and admin commands apply to
  * them. A node normally takes over a flow when a packet arrives, but idle flows send no packets. The steps are:
  * <ol>
- * <li>The new master claims the flows of each VIP that it has gained.
- * <li>The old master sends TCP keepalives to clients and targets. Their replies reach the new master and trigger the
- *     normal takeover. This step works even if only a gateway address has moved.
- * <li>A cloud takes seconds to reroute a VIP. The replies may still reach the old master, which takes the flows back.
- *     After the rerouting ({@link #routed}), the new master claims the flows again and sends its own keepalives.
+ * <li>The new master marks its replicas of the VIP's flows as its own.
+ * <li>The old master sends TCP keepalives, whose replies reach the new master. This also covers a failover in which
+ *     only a gateway address has moved.
+ * <li>In a cloud, traffic keeps reaching the old master for some seconds. So once the VIP has been rerouted
+ *     ({@link #routed}), the new master repeats step 1 and sends its own keepalives.
  * </ol>
  */
 final class VipMoves {

@@ -150,8 +150,7 @@ public final class FileChanges implements AutoCloseable {
             entries.add(new DirectoryEntry(directory, name));
         }
         if ((mask & RENAMED) != 0) {
-            // await() waits for a writer to close the watched file. Stop waiting: if the rename replaced that file, the
-            // unfinished write goes to the old file and no longer matters.
+            // A rename may have replaced the file that was being written. Do not wait for that write to finish.
             writing = false;
         }
         if ((mask & WATCH_REMOVED) != 0) {

@@ -64,7 +64,7 @@ public final class InterruptiblePoll {
         }
     }
 
-    /** Closes the file descriptors. The thread that calls {@link #awaitInput} must call this when it is done. */
+    /** Closes the file descriptors. Call this from the polling thread, after its last {@link #awaitInput}. */
     public synchronized void release() {
         released = true;
         input.close();

@@ -103,7 +103,7 @@ public final class NativeFunction {
         return (int) invoke(arguments).value();
     }
 
-    /** Calls a function that returns a pointer, for which NULL is not an error. */
+    /** Calls a function that returns a pointer. A NULL result is not treated as an error. */
     public MemorySegment pointer(Object... arguments) {
         return (MemorySegment) invoke(arguments).value();
     }

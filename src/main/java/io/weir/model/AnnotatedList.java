@@ -46,8 +46,8 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     /**
      * Returns a copy of the list with an extra value, {@code note}, attached.
      *
-     * @param defaultValue the note's default. It also serves as the note's lookup key, so each note on a list needs a
-     *     different default
+     * @param defaultValue the note's default value. A list can carry several notes, and uses their default values as
+     *     keys to tell them apart
      */
     public static <T, N> List<T> of(List<T> elements, N note, N defaultValue) {
         if (!(elements instanceof AnnotatedList) && Objects.equals(note, defaultValue)) {

@@ -15,7 +15,7 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
 
     private static final double STEP = 0.25;
 
-    /** How strongly the weights react to uneven load. With 2, an 8:1 imbalance settles at 2:1 (the cube root). */
+    /** How strongly the weights react to uneven load. With this value, an 8:1 imbalance settles at 2:1. */
     private static final double EXPONENT = 2;
 
     /** Limits each target's weight factor to between 1/4 and 4 times the mean, so that none is flooded or starved. */

@@ -73,8 +73,8 @@ public sealed interface SharedFact {
     record Circuit(long epoch, boolean open, boolean held, String reason, HybridTime at) implements SharedFact {
 
         /**
-         * Orders the peers' reports, so that a delayed "closed" report cannot undo a newer "open" report. Closing a
-         * circuit increments its epoch, so if two reports have the same epoch, the "open" one is newer.
+         * Orders the peers' reports from oldest to newest. Each epoch begins with a closed circuit, which may open
+         * later. So within an epoch, "open" sorts after "closed".
          */
         private static final Comparator<Circuit> ORDER = Comparator.comparingLong(Circuit::epoch)
                 .thenComparing(Circuit::open)

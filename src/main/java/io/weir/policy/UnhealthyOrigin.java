@@ -4,7 +4,7 @@ import io.weir.model.WhenNoTarget;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Whether a target's "unhealthy" status is in doubt, and why. A doubtful target can still serve as a last resort. */
+/** The evidence for a target's "unhealthy" status. With weak evidence, the target can still serve as a last resort. */
 public enum UnhealthyOrigin {
     /** The normal case: the target's health status is not in doubt. */
     NONE,

@@ -64,7 +64,7 @@ public final class Weights {
             }
         }
 
-        /** All targets have failed, so the configured weights apply. {@code own} is why this target failed. */
+        /** All targets have failed, so the configured weights apply. Carries the cause of this target's own failure. */
         record AllFailed(Cause own) implements Reason {
             @Override
             public String text() {
@@ -124,8 +124,8 @@ public final class Weights {
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);
-            // If no target is available, fall back to the configured weights. A target with a half-open circuit breaker
-            // does not count as available. Otherwise that one target would get all the traffic.
+            // If no target is available, fall back to the configured weights. Do so even if one target's circuit
+            // breaker is half-open, because a recovering target should not get all the traffic.
             exact[i] = anyAvailable ? share(candidate) : lastResortShare(candidate, rejects);
             if (!candidate.isSpare()) {
                 configured.accept(candidate.weightPerAddress());

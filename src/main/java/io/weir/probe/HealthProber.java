@@ -65,7 +65,7 @@ public final class HealthProber implements AutoCloseable {
     private int running;
     private final LogPause warnings;
 
-    /** @param checks runs the checks; the caller must close it after this prober */
+    /** @param checks runs the checks; the caller must close it after closing this prober */
     public HealthProber(Sink sink, HealthChecks checks) {
         this(sink, checks::start, System::nanoTime, new Random());
     }
@@ -113,7 +113,7 @@ public final class HealthProber implements AutoCloseable {
 
         /** Whether to retry a failed check, because it may have started just before this host's link came back up. */
         boolean mayHaveBegunWithoutLink(CheckResult result) {
-            // The previous check's error tells us whether our link was down. The kernel's link events can be too late.
+            // Infer the link outage from the previous check's error, because the kernel reports link changes late.
             return track.status() == Status.UNHEALTHY
                     && last.orElse(null) instanceof CheckResult.Failed previous
                     && previous.error().isLocalFault()

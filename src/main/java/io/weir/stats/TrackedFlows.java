@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Reads and ends the established flows in the data path's table. Thread-safe. */
+/** Lists or terminates the established flows in the data path's table. Thread-safe. */
 public interface TrackedFlows {
 
     /**

@@ -35,7 +35,7 @@ class ControlPartTest {
     }
 
     @Test
-    void a_benchmark_against_an_unreleased_commit_reports_the_time_ratio_but_sets_no_goal() throws Exception {
+    void a_benchmark_against_an_unreleased_commit_reports_only_the_time_ratio() throws Exception {
         Row row = compareWith(REVISION, 1, 1, 4);
 
         assertThat(row.note()).isEqualTo("ratio 0.25, 0.25 to 0.25");

@@ -30,7 +30,7 @@ class AliasesTest {
     }
 
     @Test
-    void a_vip_can_resolve_to_this_node_itself() {
+    void a_vip_can_be_an_alias_for_the_local_node() {
         aliases.learn(VIP, SELF, 0);
         assertThat(aliases.resolve(VIP, 1)).isEqualTo(SELF);
         assertThat(aliases.resolvesToMember(VIP, 1)).isTrue();

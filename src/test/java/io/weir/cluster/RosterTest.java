@@ -65,7 +65,7 @@ class RosterTest {
     }
 
     @Test
-    void a_link_to_a_known_member_must_use_its_advertised_address_instead_of_a_vip() {
+    void a_known_member_is_not_dialed_through_a_vip() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.checkDialed(vip, LB2, ADDRESS)).isEqualTo(DialResult.WANTED);
         peers.added(LB2, BOOT_ID, ADDRESS, 0);

@@ -66,7 +66,7 @@ class OtherFormatTest {
     }
 
     @Test
-    void terminal_color_codes_in_the_file_cause_an_error_that_mentions_them() {
+    void terminal_color_codes_in_the_file_are_reported_as_such() {
         assertThat(parseError(";; saved\n\033[1;32m{:proxies []}\033[0m").getMessage())
                 .contains(":2: found a terminal's color code");
     }

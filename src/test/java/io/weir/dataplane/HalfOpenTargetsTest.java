@@ -122,11 +122,11 @@ class HalfOpenTargetsTest {
     }
 
     private void assertSlowScansAreThrottled() {
-        // After scanning the flow table, Weir must pause for ten times the scan's duration. The four calls of count():
-        // 1. At 0 s: scans for 2 s and finds no flow of this proxy. The pause lasts until 22 s.
-        // 2. At 2 s: returns the cached result, 0.
-        // 3. At 21 s: too early to scan. Returns 1, the target's total over all proxies.
-        // 4. At 22 s: scans again, and returns 0.
+        // A scan that takes 2 s is followed by a pause of 20 s. The test calls count() four times:
+        // 1. At 0 s, it scans and finds no flow.
+        // 2. At 2 s, it returns the cached result, 0.
+        // 3. At 21 s, the cache has expired, but the pause has not. It falls back to the target's total, 1.
+        // 4. At 22 s, it scans again, and returns 0.
         Iterator<Long> seconds = List.of(0L, 0L, 2L, 2L, 21L, 22L, 24L).iterator();
         HalfOpenTargets slow = halfOpenTargets(() -> 0, () -> seconds.next() * 1_000_000_000L);
         assertThat(LongStream.generate(() -> slow.count(4, 7)).limit(4)).containsExactly(0L, 0L, 1L, 0L);

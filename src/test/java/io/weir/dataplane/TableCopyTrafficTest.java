@@ -90,7 +90,10 @@ class TableCopyTrafficTest extends TakeoverFixture {
                 .close();
     }
 
-    /** While expiry is paused, the BPF programs also drop TCP packets whose flow may not have been copied yet. */
+    /**
+     * A resize pauses flow expiry, and drops some TCP replies during the pause. So the pause must end even if the
+     * resize fails.
+     */
     @Test
     void a_failed_flow_table_resize_does_not_leave_flow_expiry_paused() throws Exception {
         start(XdpMode.TC);

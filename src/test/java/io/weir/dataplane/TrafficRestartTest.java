@@ -37,9 +37,8 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Connection connection = lab.new Connection(server, TrafficLab.VIP)) {
             try (first) {
-                // Weir keeps its VIPs in a Bloom filter. Check that rebuilding the filter does not lose our VIP.
-                // 1. Briefly add a wildcard listener. The filter then matches every address.
-                // 2. Restart Weir. It rebuilds the filter only if the filter matches every address.
+                // Weir keeps its VIPs in a Bloom filter, which it rebuilds at a restart if the filter is saturated.
+                // Saturate the filter with a temporary wildcard listener, to check that the rebuild keeps our VIP.
                 first.apply(new Write.PutService(wildcardKey, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(wildcardKey));
                 first.apply(new Write.RemoveService(

@@ -74,7 +74,7 @@ final class FailoverMeasurement {
     }
 
     /**
-     * Starts tracking every connection that was established before the fault, even if it has broken since.
+     * Starts tracking all connections that were established before the fault, including broken ones.
      *
      * @param faultTime the time at which the test injected the fault
      */

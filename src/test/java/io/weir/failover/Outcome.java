@@ -22,7 +22,7 @@ public record Outcome(
         PUSH,
         /** Connections that were 0.1 s to 1 s old when the measurement started. */
         YOUNG,
-        /** The last connections to open before the simulated failure. */
+        /** The connections that were opened just before the simulated failure. */
         YOUNGEST
     }
 

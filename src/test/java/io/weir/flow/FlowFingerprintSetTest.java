@@ -232,8 +232,8 @@ class FlowFingerprintSetTest {
         long[] sums = new long[Long.SIZE];
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
-            // The set needs an even size, to be split in half. So set bit 0 in every value: an odd number of such
-            // values cannot XOR to zero.
+            // Use bit 0 as a parity bit, so that only a subset of even size can XOR to zero. The caller needs an even
+            // size to split the subset in half.
             long sum = FlowFingerprint.of(bucket.get(i), SECRET) | 1;
             BitSet subset = new BitSet();
             subset.set(i);

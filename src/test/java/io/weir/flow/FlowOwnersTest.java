@@ -38,7 +38,7 @@ class FlowOwnersTest {
 
     /** Both node1 and node3 own flow 7. When node1 turns replication off, node2 must keep its copy of that flow. */
     @Test
-    void a_peer_keeps_its_replica_while_any_owner_of_the_flow_still_replicates() {
+    void a_replica_is_kept_until_all_owners_of_the_flow_have_stopped_replicating() {
         LockstepCluster.Node node3 = nodes.add("lb-3");
         nodes.openAndReplicate(node1, 100);
         for (int second = 0; second < 3; second++) {
@@ -180,7 +180,7 @@ class FlowOwnersTest {
         nodes.run(Duration.ofSeconds(1));
         assertThat(node2.tables.own).hasSizeBetween(20, 80);
 
-        // lb-3 does not exist and never claims its half, so node2 must take those flows too.
+        // The imaginary node lb-3 never claims its share of the flows, so node2 must take them too.
         nodes.run(Duration.ofSeconds(60));
         assertThat(node2.tables.own).hasSize(100);
         assertThat(node2.tables.replicas).isEmpty();

@@ -83,7 +83,8 @@ class IncomingStreamTest {
         stream.compareNow();
         assertThat(stream.isInSync()).isTrue();
         assertThat(replies).isEmpty();
-        // The peer now turns replication on, but its first frames are lost. The peer still counts as in sync.
+        // The peer turns replication on, and this node misses the start of its stream. That alone must not mark the
+        // peer as out of sync.
         receive(new FlowFrame.Changes(nextHeader(), List.of()));
         assertThat(stream.isInSync()).isTrue();
         // To recover the lost frames, this node asks the peer to start again.

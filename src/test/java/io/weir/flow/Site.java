@@ -54,7 +54,7 @@ final class Site {
         final Key key;
         final FlowRoute route;
         final long openedAt;
-        /** The hosts that received this connection's flow within the maximum replication lag. */
+        /** The hosts to which this connection was replicated in time. */
         final Set<KernelState> replicas = new HashSet<>();
 
         long lastPacketAt;

@@ -75,7 +75,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void a_stale_flow_from_an_old_version_node_does_not_replace_a_newer_sni_flow() {
+    void a_peer_with_an_older_version_cannot_overwrite_an_sni_flow_with_stale_data() {
         olderNode.open(1);
         nodes.run(SETTLE_TIME);
         node1.openSpliced(1, 7);

@@ -15,37 +15,37 @@ class VipMovesTest {
     private static final IpAddress VIP = Flows.numbered(0).vip().address();
 
     private final LockstepCluster nodes = new LockstepCluster();
-    private final LockstepCluster.Node master = nodes.add("lb-1");
-    private final LockstepCluster.Node backup = nodes.add("lb-2");
+    private final LockstepCluster.Node oldMaster = nodes.add("lb-1");
+    private final LockstepCluster.Node newMaster = nodes.add("lb-2");
 
     @BeforeEach
     void openTwoConnections() {
-        setAddresses(master, VIP);
-        setAddresses(backup);
-        nodes.openAndReplicate(master, 2);
+        setAddresses(oldMaster, VIP);
+        setAddresses(newMaster);
+        nodes.openAndReplicate(oldMaster, 2);
         nodes.run(SETTLE_TIME);
     }
 
     /** The new master must take over connection 0, which is half-closed, but not connection 1, which was reset. */
     @Test
     void a_new_vrrp_master_takes_over_connections_after_a_delay() {
-        master.setCloseFlags(0, new CloseFlags(CloseFlags.CLIENT_FIN));
-        master.setCloseFlags(1, new CloseFlags(CloseFlags.RESET));
-        setAddresses(backup, VIP);
+        oldMaster.setCloseFlags(0, new CloseFlags(CloseFlags.CLIENT_FIN));
+        oldMaster.setCloseFlags(1, new CloseFlags(CloseFlags.RESET));
+        setAddresses(newMaster, VIP);
         nodes.run(VipMoves.DELAY.minus(SETTLE_TIME));
-        assertThat(backup.tables.count()).isZero();
+        assertThat(newMaster.tables.count()).isZero();
 
         nodes.run(SETTLE_TIME.multipliedBy(2));
-        assertThat(backup.tables.find(Flows.numbered(0))).isPresent();
-        assertThat(backup.tables.replicas).containsOnlyKeys(LockstepCluster.key(1));
+        assertThat(newMaster.tables.find(Flows.numbered(0))).isPresent();
+        assertThat(newMaster.tables.replicas).containsOnlyKeys(LockstepCluster.key(1));
     }
 
     @Test
     void a_node_that_has_the_vip_only_briefly_takes_over_no_connections() {
-        setAddresses(backup, VIP);
-        setAddresses(backup, IpAddress.parse("192.0.2.81"));
+        setAddresses(newMaster, VIP);
+        setAddresses(newMaster, IpAddress.parse("192.0.2.81"));
         nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));
-        assertThat(backup.tables.count()).isZero();
+        assertThat(newMaster.tables.count()).isZero();
     }
 
     /**
@@ -54,43 +54,41 @@ class VipMovesTest {
      */
     @Test
     void a_node_that_loses_the_vip_probes_its_idle_connections_once() {
-        int probesBefore = master.tables.probeRequests;
-        setAddresses(master);
+        int probesBefore = oldMaster.tables.probeRequests;
+        setAddresses(oldMaster);
         nodes.run(VipMoves.DELAY.minus(SETTLE_TIME));
-        assertThat(master.tables.probeRequests).isEqualTo(probesBefore);
+        assertThat(oldMaster.tables.probeRequests).isEqualTo(probesBefore);
 
         nodes.run(VipMoves.DELAY.multipliedBy(3));
-        assertThat(master.tables.probeRequests).isEqualTo(probesBefore + 1);
+        assertThat(oldMaster.tables.probeRequests).isEqualTo(probesBefore + 1);
     }
 
     /** A cloud provider may need several seconds to route the VIP to the new master. */
     @Test
     void the_new_master_takes_over_idle_connections_even_if_the_cloud_is_slow_to_move_the_vip() {
-        setAddresses(master);
-        setAddresses(backup, VIP);
+        setAddresses(oldMaster);
+        setAddresses(newMaster, VIP);
         nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));
-        // The variables are named for the original roles: "master" is now the old master, and "backup" the new one.
-        // 1. The new master has just taken over both flows. But the cloud still delivers one packet of each flow to
-        //    the old master, which therefore claims both flows again.
-        master.receivePacket(0);
+        // 1. The cloud still delivers packets to the old master, which therefore claims both flows again.
+        oldMaster.receivePacket(0);
         nodes.run(Duration.ofSeconds(4));
-        master.receivePacket(1);
+        oldMaster.receivePacket(1);
         nodes.run(Duration.ofSeconds(10));
-        // 2. The new master gives a flow back only after 2 s of idle time. Flow 1 had been idle that long when its
-        //    packet arrived. Flow 0 had not, so both nodes now own flow 0.
-        assertThat(master.tables.own).containsOnlyKeys(LockstepCluster.key(0), LockstepCluster.key(1));
-        assertThat(backup.tables.own).containsOnlyKeys(LockstepCluster.key(0));
+        // 2. The new master has given up flow 1. It has kept flow 0, which it had taken over less than 2 s before the
+        //    claim.
+        assertThat(oldMaster.tables.own).containsOnlyKeys(LockstepCluster.key(0), LockstepCluster.key(1));
+        assertThat(newMaster.tables.own).containsOnlyKeys(LockstepCluster.key(0));
 
         // 3. The cloud finally routes the VIP to the new master, which must become the only owner of both flows.
-        int probesBefore = backup.tables.probeRequests;
-        backup.exchange.vipMoves.routed(Set.of(VIP), nodes.now());
+        int probesBefore = newMaster.tables.probeRequests;
+        newMaster.exchange.vipMoves.routed(Set.of(VIP), nodes.now());
         nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));
-        assertThat(backup.tables.probeRequests).isEqualTo(probesBefore + 1);
-        backup.receivePacket(0); // the backup's keepalive probe on connection 0 is answered
+        assertThat(newMaster.tables.probeRequests).isEqualTo(probesBefore + 1);
+        newMaster.receivePacket(0); // the new master's keepalive probe on connection 0 is answered
         nodes.run(Duration.ofSeconds(20));
-        assertThat(master.tables.own).isEmpty();
-        assertThat(backup.tables.own).containsOnlyKeys(LockstepCluster.key(0), LockstepCluster.key(1));
-        assertThat(backup.tables.probeRequests).isEqualTo(probesBefore + 1);
+        assertThat(oldMaster.tables.own).isEmpty();
+        assertThat(newMaster.tables.own).containsOnlyKeys(LockstepCluster.key(0), LockstepCluster.key(1));
+        assertThat(newMaster.tables.probeRequests).isEqualTo(probesBefore + 1);
     }
 
     private void setAddresses(LockstepCluster.Node node, IpAddress... addresses) {

@@ -112,7 +112,7 @@ public final class Lab implements AutoCloseable {
         return resource;
     }
 
-    /** How many resources, links and hosts existed at one moment. {@link #rollBack} removes those added later. */
+    /** A snapshot of the lab's size. {@link #rollBack} removes the resources, links and hosts that were added later. */
     record Checkpoint(int resources, int links, int hosts) {}
 
     Checkpoint checkpoint() {

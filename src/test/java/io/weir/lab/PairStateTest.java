@@ -33,10 +33,8 @@ class PairStateTest {
     private static final int MAX_CONNECTIONS = 6;
 
     /**
-     * A dummy target that no test connects to. Its port must differ from the ports of the real servers.
-     *
-     * <p>Weir must register each target's port in the BPF maps, or replies from that port are not recognized. If Weir
-     * failed to register a real server's port, a dummy with the same port would hide the bug.
+     * A dummy target that no test connects to. It has its own port, so that its entry in the BPF port map cannot mask a
+     * missing entry for a real server.
      */
     private static final String PLACEHOLDER_TARGET = "192.0.2.99:7099";
 

@@ -97,8 +97,8 @@ class PairTest {
     @Order(2)
     void killing_and_restarting_the_JVM_loses_no_packet_and_moves_no_VIP() {
         openConnections();
-        // Let replication finish before killing the JVM, because the next test uses these connections for a failover.
-        // The restarted node may not have rejoined the cluster by then.
+        // The next test fails these connections over. Replicate them now, because replication pauses while the JVM
+        // restarts.
         WeirBalancer backup = weir(Place.TWO);
         Await.until(
                 "the backup has all connections", () -> backup.replicaCount() >= CONNECTIONS && backup.synchronize());

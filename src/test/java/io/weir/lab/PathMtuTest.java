@@ -36,9 +36,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  * The labels in the diagram show the four possible positions of that link.
  *
  * <pre>
- *   client ── r1 ── r2 ── lb ── r3 ── r4 ── server
- *             CLIENT_SIDE              SERVER_SIDE
- *               CLIENT_CABLE   SERVER_CABLE
+ *   client ── r1 ─────────── r2 ──────────── lb ──────────── r3 ─────────── r4 ── server
+ *                CLIENT_SIDE    CLIENT_CABLE    SERVER_CABLE    SERVER_SIDE
  * </pre>
  *
  * An ICMP error from r3 or r4 quotes a packet that Weir has translated, so Weir must translate the error back.

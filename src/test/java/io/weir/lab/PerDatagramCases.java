@@ -54,8 +54,8 @@ abstract class PerDatagramCases {
 
         /** Returns the VIP for this forwarding mode. Direct server return cannot share a VIP with full NAT. */
         DualStack vip() {
-            // DSR requires each server to have the VIP as a local address. Full NAT replies are addressed to the VIP,
-            // so with a shared VIP a server would deliver those replies to itself.
+            // With DSR, each server has the VIP as a local address. That would break full NAT on the same VIP, because
+            // the servers would send their replies to themselves.
             return this == DIRECT_RETURN ? OfficeNetwork.SPARE : OfficeNetwork.VIP;
         }
 

@@ -38,7 +38,7 @@ class ResetBothEndsTest {
             {:name "direct" :mode :dsr :listen {:interfaces ["eth0"] :address "198.51.100.80" :port 8001} :default-target "192.0.2.22:8001"}
             """;
 
-    /** Proxies that reset a connection after 2 idle seconds, plus one ("kept") that does not. */
+    /** These proxies reset a connection after 2 idle seconds, except for the proxy named "kept". */
     private static final String IDLE_RESET_PROXIES =
             (PROXIES + """
             {:name "across" :mode :full-nat :listen {:address "2001:db8::80" :port 8004} :default-target "192.0.2.21:8001"}

@@ -104,8 +104,8 @@ abstract class SharedHostCases {
         site.balancer().ip("link set front name away");
         Await.until(
                 "front is released in " + mode, () -> weir.attachMode("front").isEmpty());
-        // Wait until the Weir process has seen both renames; attachMode() shows only the kernel's view. While Weir
-        // still thinks that the interface is renamed, a later reload would fail to switch its attach mode.
+        // Wait for the node to notice each rename. A later reload would fail if the node still had the interface's
+        // temporary name.
         Await.until("the node has seen the rename", this::reportsRenamedInterface);
         site.balancer().ip("link set away name front");
         Await.until("the node has seen the restored name", () -> !reportsRenamedInterface());

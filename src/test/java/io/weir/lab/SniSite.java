@@ -11,8 +11,12 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * A test network with SNI routing on port 443. Names under example.com are routed to the {@link TlsServers}. Names
- * under .test are routed to {@link NamedEchoServer} echo servers. As an exception, closed.test is routed to a closed port.
+ * A test network with SNI routing on port 443. The routes are:
+ * <ul>
+ * <li>*.example.com: the {@link TlsServers}
+ * <li>*.test: a {@link NamedEchoServer}
+ * <li>closed.test: a closed port
+ * </ul>
  */
 final class SniSite implements AutoCloseable {
 

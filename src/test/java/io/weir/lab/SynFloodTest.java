@@ -55,8 +55,8 @@ class SynFloodTest {
             for (EchoClient connection : idle) {
                 repliesBefore.add(connection.requestDetails());
             }
-            // Make evictions visible. If the flood evicts a flow, Weir picks the connection's target again, and would
-            // normally pick the same one. With new weights, many evicted connections would move and break.
+            // Change the weights, so that the test notices if the flood evicts a flow. With the old weights, an evicted
+            // connection would be hashed to the same target again, and survive.
             assertThat(weir.reload(weir.configText(dsrAndNatConfig(site, 1, 99)))
                             .status())
                     .isZero();

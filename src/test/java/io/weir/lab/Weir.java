@@ -89,7 +89,7 @@ final class Weir {
         Await.until("the cached next hops are discarded", () -> setting("generation") != before);
     }
 
-    /** Returns the number of packets traced in the most recent second in which any packet was traced. */
+    /** Reads the counter of the trace's rate limiter, which counts packets per second. */
     long packetsTracedInLastSecond() {
         return mapField("budgets", DiagnosisAbi.BUDGET_TRACE, "used");
     }

@@ -200,7 +200,7 @@ class HiddenFieldsTest {
     /** Copies a record by passing one of its own values to a "with" method, as in {@code r.withFoo(r.foo())}. */
     private static List<Object> copies(Record record, Method method) throws ReflectiveOperationException {
         List<Object> copies = new ArrayList<>();
-        // We do not know which getter belongs to the method, so make one copy for each getter of the right type.
+        // Try every getter whose type matches the method's parameter, because the names need not match.
         for (Method accessor : record.getClass().getDeclaredMethods()) {
             if (List.of(record.getClass().getMethods()).contains(accessor)
                     && accessor.getParameterCount() == 0

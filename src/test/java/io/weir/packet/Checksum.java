@@ -7,7 +7,7 @@ public final class Checksum {
 
     private int sum;
 
-    /** Adds bytes. If their number is odd, the last byte counts as the upper half of a word. */
+    /** Adds a range of bytes. A range of odd length is padded with a zero byte. */
     public Checksum add(byte[] bytes, int from, int to) {
         for (int i = from; i < to; i += 2) {
             add((bytes[i] & 255) << 8 | (i + 1 < to ? bytes[i + 1] & 255 : 0));

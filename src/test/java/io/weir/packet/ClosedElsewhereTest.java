@@ -119,7 +119,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
      */
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_node_takes_over_and_probes_a_peers_flow_if_it_has_already_seen_the_client_close(Family family) {
+    void a_replica_that_arrives_after_the_client_has_closed_is_checked_with_keepalives(Family family) {
         for (int closeFlags : new int[] {RST, FIN | ACK}) {
             runReplicating(family, script -> {
                 script.path()

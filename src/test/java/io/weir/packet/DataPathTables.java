@@ -42,7 +42,7 @@ public final class DataPathTables implements AutoCloseable {
             char weir_license[] SEC("license") = "GPL";
             """);
 
-    /** The minimum number of buckets to read. Even a table configured with one bucket can overflow to fill 16. */
+    /** The flow map always has at least this many buckets, including those reserved for overflow. */
     private static final int MIN_BUCKETS = 16;
 
     private static final int SLOT_BITS = 5;

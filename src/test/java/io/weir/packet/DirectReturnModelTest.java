@@ -52,7 +52,7 @@ class DirectReturnModelTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void the_ecmp_fields_of_tunnel_headers_vary_between_flows_but_not_within_a_flow(Family family) {
+    void tunnel_headers_carry_per_flow_entropy_for_ecmp(Family family) {
         withSimulation(
                 family,
                 simulation -> DsrVariant.ALL.stream()

@@ -237,8 +237,8 @@ class ExpiryTest extends PacketNamespaceTest {
                 pauseExpiry(script, 0);
                 awaitFullScan(script);
             }
-            // Weir counts an RST as a target failure only in a connection's first second. This connection is old, so
-            // expect no failure. An overflow of its age would make the connection look new.
+            // Check that the connection's age has not overflowed. An RST counts as a target failure only on a new
+            // connection, so this RST must not be counted.
             script.sendReply(script.tcp(TARGET, CLIENT, RST));
         });
     }
@@ -263,7 +263,7 @@ class ExpiryTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void paused_expiry_removes_nothing_until_it_is_resumed(Family family) {
+    void no_flow_expires_while_expiry_is_paused(Family family) {
         run(family, script -> {
             script.handshake();
             script.advanceTime(Setup.TCP_RETENTION_SECONDS + 1);
@@ -350,7 +350,7 @@ class ExpiryTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_syn_ack_on_the_wrong_interface_does_not_count_as_a_handshake_timeout(Family family) {
+    void a_handshake_is_not_reported_as_timed_out_if_its_syn_ack_arrived_on_the_wrong_interface(Family family) {
         run(family, script -> {
             HandshakeRows.startUnverifiedHandshake(script);
             script.advanceTime(Setup.SYN_SECONDS + 1);

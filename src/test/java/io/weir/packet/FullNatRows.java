@@ -179,8 +179,8 @@ final class FullNatRows {
                             SnatConnection.defaults(script).withClient(TARGET).fromPort(40_000);
                     selfConnection.sendSyn();
                     Packet synAck = selfConnection.reply(script.synAck(TARGET, TARGET));
-                    // TARGET connects to itself here, so this reply is addressed to a target. sent() mistakes such a
-                    // packet for a request. Move the expected counts from the request counters to the reply counters.
+                    // The test helper sent() counts every packet addressed to a target as a request. Here the client is
+                    // itself a target, so correct the expected counters by hand.
                     int bytes = synAck.ipBytes().length;
                     script.fromTarget(synAck)
                             .counting(TARGET, Count.PACKETS_FORWARD, -1)

@@ -37,7 +37,7 @@ public record Modes(
     public static final Modes NONE = new Modes(0, List.of(), 0, 0, 0, 0, List.of());
     public static final int FIRST_PORT = 61_000;
 
-    /** This host's address on the routes to the targets. */
+    /** The source address that this host uses to reach the targets. */
     public static final Role HOST = Role.LOCAL_TARGET;
 
     private static final int PORT_SET_COUNT = 2;

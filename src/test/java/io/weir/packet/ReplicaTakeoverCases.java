@@ -86,7 +86,7 @@ abstract class ReplicaTakeoverCases extends ReplicasFixture {
      */
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_node_keeps_a_flow_that_a_peer_claims_if_its_own_flow_table_is_full(Family family) {
+    void a_full_flow_table_prevents_the_handover_of_a_flow_to_a_peer(Family family) {
         runWithReplicas(family, Row.DEFAULT_CAPACITY, (script, replicas) -> {
             script.configure(setup -> setup.withBuckets(1));
             script.handshake();

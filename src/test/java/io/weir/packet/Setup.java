@@ -22,8 +22,7 @@ import java.util.Set;
  * @param totals enables per-flow counters
  * @param highWatermark the flow count at which the table counts as nearly full
  * @param maxFlows the limit on established flows
- * @param withheld for each target that is out of service, whether its UDP flows may continue. Omitting a target from
- *     {@code slots} does not take the target out of service
+ * @param withheld the targets that are out of service. The value is true if the target keeps its UDP flows
  */
 public record Setup(
         List<Listener> listeners,

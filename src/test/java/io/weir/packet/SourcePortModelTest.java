@@ -256,8 +256,8 @@ class SourcePortModelTest extends PacketNamespaceTest {
 
         /** Lets 0.3 s pass, after which JUST_CLOSED connections count as CLOSED. */
         void advanceClock() {
-            // The model is valid only for the first second after a connection closes. So stop the clock for as long as
-            // any connection is CLOSED.
+            // This model does not cover connections that have been closed for more than a second. So advance the clock
+            // only if no connection is CLOSED yet.
             if (portOwners.values().stream().noneMatch(owner -> owner.stage == Stage.CLOSED)) {
                 path.tables().age(0.3);
                 portOwners.values().stream()

@@ -38,7 +38,7 @@ class ImbalanceTest {
     void a_rebalance_gives_weight_only_to_targets_that_have_too_few_connections() {
         // Four targets of weight 7 have 250, 100, 50 and 0 connections. Each should have 100.
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
-        // Normally, a target's temporary weight is the number of connections that it lacks.
+        // Normally, a target's temporary weight is its fair share (100) minus its current connections.
         assertThat(imbalance.steeringWeights(false)).containsExactly(0, 0, 50, 100);
         // With least-connections, underloaded targets keep their weight of 7. That algorithm already favours them.
         assertThat(imbalance.steeringWeights(true)).containsExactly(0, 0, 7, 7);

@@ -81,7 +81,7 @@ class LeastConnectionsLoopTest {
     @Test
     void least_connections_partly_compensates_for_long_lived_connections() {
         // Connections last 8 times as long on the first target as on the second. With round robin, the ratio of open
-        // connections would be 8:1. Least-connections must bring it down to 2:1.
+        // connections would be 8:1. The weights correct this only partly, and are designed to settle at 2:1.
         Simulation simulation = new Simulation(new double[] {1, 1}, true);
         for (int update = 0; update < 400; update++) {
             simulation.update(new SteadyTraffic(8, 1));

@@ -211,7 +211,7 @@ class HealthProberTest {
 
     @ParameterizedTest
     @CsvSource({"TIMEOUT, true", "NO_ROUTE, true", "TIMEOUT, false"})
-    void the_first_health_check_after_a_local_link_outage_is_retried_once_if_unanswered(
+    void an_unanswered_health_check_is_retried_once_after_a_local_link_outage(
             CheckError error, boolean isTargetUp) {
         simulation.setResult(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
         simulation.prober.setTargets(oneProbe(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);

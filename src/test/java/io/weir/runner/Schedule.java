@@ -50,8 +50,8 @@ final class Schedule {
     }
 
     /**
-     * Takes a test class for the one worker JVM that runs no lab tests. (Running lab tests in every JVM would overload
-     * a small machine.) The other tests are at the back of the queue.
+     * Takes a non-lab test class from the back of the queue. One worker JVM uses this method, because lab tests in
+     * every JVM would overload a small machine.
      */
     synchronized Optional<Class<?>> takeFromBack() {
         return Optional.ofNullable(queue.peekLast())

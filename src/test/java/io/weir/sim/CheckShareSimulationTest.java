@@ -130,7 +130,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void manually_marking_a_target_unhealthy_survives_a_node_failure() {
+    void a_manual_unhealthy_status_survives_a_node_failure() {
         Seed.runCases(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.randomTarget();

@@ -257,7 +257,7 @@ class RevisionSimulationTest {
     }
 
     @Test
-    void the_cluster_stores_all_accepted_configurations_and_no_refused_configurations() {
+    void the_cluster_stores_a_configuration_if_and_only_if_it_was_accepted() {
         int[] totals = new int[4];
         for (int seed = 0; seed < 60; seed++) {
             Run run = new Run(seed, 2 + seed % 3);

@@ -132,7 +132,7 @@ public final class World {
         others(id).forEach(other -> other.notifyPeerLeft(id));
     }
 
-    /** Starts a node again under the same name, whether it is dead or not. */
+    /** Restarts a node under the same name. Kills the node first if it is still running. */
     public void restart(NodeId id) {
         trace(() -> "start " + id);
         if (host(id).process.isPresent()) {

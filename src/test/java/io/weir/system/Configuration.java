@@ -272,8 +272,8 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
                                         route,
                                         server,
                                         service.targetFamilies().getFirst()))
-                                // The route's servers share one target file, so emit the file for only one of them. Do
-                                // not choose server 1, because the test may remove it.
+                                // One target file lists all of the route's servers, so write it only once. Attach it to
+                                // a server that the test never removes.
                                 .filter(_ -> server == (route == Route.BY_SOURCE ? 2 : 0))
                         : service.targetFamilies().stream()
                                 .map(family -> target(service, proxy, route, server, family)))

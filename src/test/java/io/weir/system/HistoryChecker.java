@@ -189,9 +189,8 @@ record HistoryChecker(History history) {
 
     private static boolean isPersistent(Connection connection) {
         Service service = connection.plan.service();
-        // Do not expect table-based persistence for LISTED_CLIENTS, the clients used in access list checks.
-        // ScenarioRunner.primePersistence() creates no sticky table entries for them. So they may open a second
-        // connection before their entry exists, and reach a different server.
+        // The test does not pre-populate the sticky table for the access list clients. Their first connections can
+        // therefore race, and reach different servers.
         if (Address.LISTED_CLIENTS.contains(connection.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }

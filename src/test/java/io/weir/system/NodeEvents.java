@@ -149,7 +149,7 @@ record NodeEvents(Site site, History history) {
             // Check that clients and servers keep using the same master, even if some of them send a new ARP request.
             // Only secondMaster should answer such a request, because it announced the VIPs last.
             site.network
-                    // The seed decides whether the server side or the client side sends the requests.
+                    // The seed decides whether the servers or the clients send the ARP requests.
                     .neighbours(site.scenario.seed() % 2 == 0)
                     .forEach(host -> vrrp.expireNeighbourEntries(host, secondMaster));
             restoreOneMaster = () -> vrrp.yieldTo(secondMaster);

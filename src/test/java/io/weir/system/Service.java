@@ -157,8 +157,8 @@ record Service(int number, Set<Feature> features) {
 
     /** Whether the service's configuration lists its NAT source addresses explicitly. */
     boolean listsSourceAddresses() {
-        // Connections survive a failover only if their NAT source address moves to the new master. In some IPv4/IPv6
-        // translation setups, Weir defaults to the node's own address, which does not move. Those setups need a list.
+        // With IPv4/IPv6 translation, the default source address can be the node's own address, which does not fail
+        // over. Those setups need an explicit floating address, so that their connections survive.
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());
     }
 

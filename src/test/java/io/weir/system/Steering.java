@@ -4,7 +4,7 @@ package io.weir.system;
 /** The mechanism (VRRP or BGP) that directs the clients' packets to the load balancer nodes in a system test. */
 interface Steering {
 
-    /** A node that gets clients' packets. */
+    /** Returns a node that currently receives client traffic. */
     Node activeNode();
 
     /** Whether traffic is spread over all nodes. If so, a node that joins gets some of the existing connections. */
@@ -16,6 +16,6 @@ interface Steering {
      */
     void join(Node node);
 
-    /** Waits until the other nodes have taken over this node's traffic, after a standby command or power failure. */
+    /** Waits until the other nodes have taken over this node's traffic. Call this after a standby or power failure. */
     void leave(Node node);
 }

@@ -93,10 +93,8 @@ final class Vrrp implements Steering {
         Await.until(
                 host.role() + " has received the announcements of " + announcer,
                 () -> neighbourEntries(host).allMatch(entry -> links.contains(entry.group("mac"))));
-        // The host must send only one ARP request per VIP. In a split brain, Weir lets just one master answer a first
-        // request. Both masters may answer a second request, and the host could then learn the wrong MAC.
-        //
-        // So delete the entries one by one. "ip neighbour flush" can delete an entry twice, causing a second request.
+        // Delete the entries one by one, because "ip neighbour flush" can trigger a duplicate ARP request. During a
+        // split brain, both masters may answer the duplicate, and the host could learn the wrong MAC.
         host.ip(neighbourEntries(host)
                 .map(entry -> "neighbour delete " + entry.group("address") + " dev " + entry.group("device"))
                 .toArray(String[]::new));

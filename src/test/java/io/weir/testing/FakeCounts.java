@@ -19,8 +19,8 @@ public final class FakeCounts implements DataPathCounts {
     public final Map<Integer, Map<HelloOutcome, Long>> hellos = new ConcurrentHashMap<>();
 
     /**
-     * Sets a target's counters, as if the target had received {@code packets} packets and sent half as many. Each
-     * packet has 100 bytes.
+     * Sets a target's counters, as if it had received the given number of packets and sent half as many. Each packet
+     * has 100 bytes.
      */
     public void put(int targetIndex, long active, long packets) {
         targets.put(targetIndex, traffic(active, packets));

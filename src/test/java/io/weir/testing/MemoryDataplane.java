@@ -68,7 +68,7 @@ public final class MemoryDataplane implements Dataplane {
     /** The successful writes. */
     public final Queue<Write> writes = new ConcurrentLinkedQueue<>();
 
-    /** Selects the writes that are to fail. */
+    /** A write fails if it matches this predicate. */
     public volatile Predicate<Write> failsWrite = write -> false;
 
     /** The error message of a failed write. */

@@ -43,7 +43,7 @@ final class DataPathMetrics {
         addFailures(page, snapshot);
     }
 
-    /** Adds the TLS ClientHello counters. Zeros are included, or Prometheus would miss the first increment. */
+    /** Adds the TLS ClientHello counters. Includes zeros, so that Prometheus sees each counter's first increment. */
     private void addHellos(Page page, Snapshot snapshot) {
         Map<Integer, Map<HelloOutcome, Long>> byProxy = counts.hellos();
         Map<String, Map<Integer, long[]>> rows = new TreeMap<>();

@@ -67,8 +67,8 @@ final class MetricsHandler extends Handler.Abstract {
     }
 
     /**
-     * Reads the metrics, then charges their size to the heap budget. The size is unknown before the read, so the read
-     * can exceed the budget. The method is synchronized so that only one scrape at a time can do so.
+     * Reads the metrics, and reserves heap for them. Their size is known only afterwards, so the heap budget can be
+     * exceeded briefly. To limit that excess, only one scrape reads at a time.
      */
     private synchronized Scrape read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {

@@ -54,8 +54,8 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
     private void runSteps(RunningRebalance rebalance, OutputStream out) throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.whileAuthorized();
         while (true) {
-            // Send a keepalive, so that the rebalance stops one step sooner if the HTTP client has disconnected. It
-            // takes two writes to detect a closed TCP connection, because the first still succeeds.
+            // Send an extra keepalive to detect a disconnected client sooner. The first write to a closed TCP
+            // connection succeeds, and only the second one fails.
             EventStreams.send(out, ": alive\n\n");
             long startMs = System.nanoTime() / 1_000_000;
             RebalanceView view = isAuthorized.getAsBoolean()

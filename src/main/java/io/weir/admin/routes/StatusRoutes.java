@@ -57,7 +57,7 @@ public final class StatusRoutes {
 
     record AliveView(String status) {}
 
-    /** @param why the reason why the node is not ready; empty if it is ready */
+    /** @param why explains what the node is waiting for; empty if it is ready */
     public record ReadyView(boolean ready, String why) {}
 
     /**

@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A static file of the dashboard, which needs no API key. The page asks the operator for a key to call the API. */
+/** A static file of the dashboard. These files are public; only the dashboard's API calls need a key. */
 record DashboardFile(String type, byte[] bytes, String etag) {
 
     /** A file name cannot contain a slash, so a request cannot reach resources outside the dashboard's directory. */

@@ -53,7 +53,7 @@ final class Dispatcher {
     void handle(Context context) {
         try {
             dispatch(context);
-        } catch (RuntimeException | Error failed) { // Javalin would answer an Error without a body or a log line
+        } catch (RuntimeException | Error failed) { // Javalin would neither log nor explain a java.lang.Error
             HttpError error = HttpError.of(failed, node.operations()::status);
             error.headers().forEach(context::header);
             ResponseBody.send(context.status(error.status()), error.view());

@@ -40,7 +40,7 @@ public final class TargetViews {
      * @param source the source route that the target belongs to
      * @param sinceMs the time since {@code status} changed
      * @param reason explains the effective weight to humans
-     * @param cause why the target is down or excluded; set even if the target gets traffic because all are down
+     * @param cause why the target is down or excluded; also set while it serves as a last resort
      * @param openConnections set only if the target has a connection limit
      * @param lastChangeMs the time since {@code down} changed
      */

@@ -20,7 +20,7 @@ public final class NodeOrPins extends NodeOptions {
             description = "Use the data path pinned in this directory instead of the admin API")
     private @Nullable Path pins;
 
-    /** True if the command validates a configuration file. The file's :pin-path may then differ from --pin-path. */
+    /** True if the command only validates a file. That file need not belong to the node that --pin-path selects. */
     private boolean checksFile;
 
     public void config(FileArgument argument) {

@@ -74,7 +74,7 @@ final class RebalanceCommand extends NodeCommand {
         }
     }
 
-    /** Prints the progress. After Ctrl-C, the node may reset a few more connections than were printed. */
+    /** Prints the progress. After Ctrl-C, the node's final count of resets may be a little higher. */
     private boolean streamProgress(String request) {
         Thread shutdownHook = Thread.ofPlatform().unstarted(() -> {
             err().println("interrupted after at least " + Plural.of(resets, "reset")

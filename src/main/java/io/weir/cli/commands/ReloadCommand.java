@@ -46,7 +46,7 @@ final class ReloadCommand extends PrintingCommand {
      */
     private List<Change> reload() {
         try {
-            // read() warns about errors in the file. The empty callback mutes it, as the reload reports them anyway.
+            // Suppress warnings about the configuration file, because the reload itself will report any problem.
             return node.read(services(), this::reloadByApi, this::reloadBySignal, _ -> {});
         } catch (CommandFailure failure) {
             boolean hasExplicitNode = node.firstGiven().isPresent()

@@ -137,7 +137,7 @@ final class TraceCommand extends NodeCommand {
         // With direct server return, the packet's addresses do not show which target was chosen, so print the target.
         if (out.equals(in)
                 && packet.verdict().equals(Reason.Verdict.FORWARDED.text())
-                // A packet that Weir will fragment is also unchanged, but only because NAT happens later.
+                // A packet that awaits fragmentation looks like direct return, because it is not translated yet.
                 && !packet.reason().equals(Optional.of(Reason.FRAGMENTED.text()))
                 // An ICMP error may be going to the client instead of the target.
                 && !packet.in().icmp()) {

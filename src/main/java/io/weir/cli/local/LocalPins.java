@@ -69,8 +69,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.of(() -> {
-            // The operator should move the VIPs away before stopping a running node. So check for VIPs before calling
-            // PinLock.acquire(), whose error tells the operator to stop the node.
+            // If the node is running and holds VIPs, report the VIPs first. PinLock.acquire() would advise stopping the
+            // node, which is unsafe until the VIPs have moved.
             if (!force && PinLock.holderPid(pinPath).isPresent()) {
                 requireNoVips();
             }

@@ -273,7 +273,7 @@ public final class LocalServices implements CommandServices {
         try {
             return Node.start(request.desired(), request.file());
         } catch (RefusedException e) {
-            Optional<Path> input = request.file().filter(Files::isRegularFile); // read again below, so skip pipes
+            Optional<Path> input = request.file().filter(Files::isRegularFile); // a pipe cannot be read twice
             if (e.hosts().isEmpty() || input.isEmpty()) {
                 throw e;
             }

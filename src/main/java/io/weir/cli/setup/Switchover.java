@@ -65,8 +65,8 @@ public final class Switchover {
                 .filter(network::isUsedElsewhere)
                 .toList();
         int port = Cluster.DEFAULT.bindPort();
-        // Reject a NAT source address that another host uses. Only warn if the peer already runs Weir: the peer may be
-        // the VRRP master, which is supposed to have the address.
+        // Reject a NAT source address that another host uses. If the peer already runs Weir, print a warning instead:
+        // the peer may hold the address legitimately, as the VRRP master.
         if (!inUse.isEmpty()
                 && !(peer.isPresent() && network.canConnect(new Endpoint(peer.get(), Optional.empty(), port)))) {
             throw CommandFailure.usage("--source-address: another host already has " + inUse.getFirst()

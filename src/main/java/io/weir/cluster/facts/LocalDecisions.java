@@ -172,7 +172,7 @@ final class LocalDecisions {
     }
 
     /**
-     * Returns the failed checks that this node must report in order to correct its peers. A peer can call a target
+     * Returns the failed checks that this node must report in order to correct its peers. A peer can report a target as
      * healthy without verifying it, for example after the peer has stopped checking that target.
      */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {

@@ -55,8 +55,8 @@ public final class TestHandshake {
 
     static Session handshake(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         socket.setSoTimeout(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
-        // Keep the remote node from connecting back to us. A node never dials its own address, so we claim to have the
-        // remote node's address.
+        // This is only a test, so the remote node should not connect back. Advertise the remote node's address as ours,
+        // because a node never dials itself.
         Identity self = new Identity(PROBE_ID, UUID.randomUUID(), address, Duration.ZERO);
         Handshake.IdentityProvider provider =
                 node -> new Identity(PROBE_ID, self.bootId(), node.address(), self.uptime());

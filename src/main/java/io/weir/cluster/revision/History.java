@@ -93,8 +93,8 @@ public record History(Map<String, Header> byId) {
         Set<String> settled = byId.values().stream()
                 .flatMap(header -> header.discards().stream())
                 .collect(Collectors.toSet());
-        // Do not alert the operator twice about the same conflict. A reinstalled node submits its initial configuration
-        // again under a new id, so recognize that configuration by its text.
+        // Collect the initial configurations that the operator has already discarded. Match them by text, because a
+        // reinstalled node submits the same configuration again under a new id.
         Set<String> settledFirstTexts = byId.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::baseHash)
@@ -114,13 +114,12 @@ public record History(Map<String, Header> byId) {
     }
 
     /**
-     * Whether {@code first}, a node's initial revision, equals a revision in {@code chain} apart from its access lists.
-     * If so, it is not reported as a conflict, because merely reinstalling or upgrading a node can create it.
+     * Whether a node's initial revision duplicates a revision in {@code chain}, ignoring access lists. Reinstalling or
+     * upgrading a node creates such duplicates, and they are harmless.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // The lists do matter in a new cluster, which has only one revision. If two of its nodes each started
-                // with their own access lists, report a conflict.
+                // Exception: if two nodes start a new cluster with different access lists, that is a real conflict.
                 .filter(winner -> chain.size() > 1 || !first.isFirstWithLists() || !winner.isFirstWithLists())
                 .anyMatch(winner -> first.baseHash().equals(winner.baseHash()));
     }
@@ -131,8 +130,8 @@ public record History(Map<String, Header> byId) {
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // In a pruned history, a conflicting revision can have a lower number too. So also compare the creation times:
-        // a revision that was created after "oldest" cannot be its ancestor.
+        // Once old revisions have been pruned, revision numbers alone can mislead. So also compare the creation times,
+        // because an ancestor cannot be newer than its descendant.
         boolean isNewerChange = chain.size() >= retention(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().timeMs() > oldest.origin().timeMs();

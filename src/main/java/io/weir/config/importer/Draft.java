@@ -77,8 +77,8 @@ final class Draft {
     }
 
     /**
-     * Returns the wildcard addresses (IPv4, IPv6 or both) bound on a wildcard listener's port. Listeners share a proxy
-     * only if these sets are equal, so an IPv4-only port and a dual-stack port get separate proxies.
+     * Returns the wildcard addresses that use this listener's port: 0.0.0.0, :: or both. The caller groups listeners by
+     * this result, so that IPv4-only ports and dual-stack ports get separate proxies.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         if (!listener.isWildcard()) {
@@ -194,7 +194,7 @@ final class Draft {
     /** Converts an imported idle timeout to Weir's settings, capped at Weir's maximum. */
     static Map<String, String> idleTimeout(long millis) {
         Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));
-        // With a capped timeout, :reset would break idle connections that the old load balancer kept open.
+        // Reset idle connections only if Weir supports the full timeout, so that none is reset too early.
         if (millis <= ProxyOption.MAX_TIMEOUT_SECONDS * 1000L) {
             keys.put("on-idle", ":reset");
         }

@@ -28,8 +28,8 @@ final class Forms {
     }
 
     /**
-     * Formats a health check payload as a string if it is printable, otherwise as hex. The hex form uses Latin-1 if
-     * possible, and otherwise UTF-8.
+     * Formats a health check payload as a string if it is printable. Otherwise encodes it as Latin-1 (or UTF-8 if
+     * necessary), and formats the bytes as hex.
      */
     static String payload(String text) {
         if (Patterns.matches(text, "[ -~\r\n\t]*")) {

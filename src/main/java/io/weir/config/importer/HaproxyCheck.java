@@ -118,8 +118,8 @@ final class HaproxyCheck {
                 .map(rule -> rule.words.contains("send-proxy") || (serverSends && rule.words.contains("default")))
                 .orElse(serverSends);
         boolean mayUseServedPort = !keys.containsKey("port") || server.port == 0;
-        // Omit :proxy-protocol where Weir's default is sure to match HAProxy. By default, a health check sends a PROXY
-        // header whenever client connections to the checked port do.
+        // Set :proxy-protocol explicitly if Weir's default could differ from HAProxy's behavior. By default, Weir's
+        // health checks use the same setting as client traffic to the checked port.
         if (sends ? !hasHeader || keys.containsKey("port") : hasHeader && mayUseServedPort) {
             keys.put("proxy-protocol", String.valueOf(sends));
         }

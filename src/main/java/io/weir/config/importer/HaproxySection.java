@@ -233,8 +233,8 @@ final class HaproxySection {
     }
 
     /**
-     * Sets the proxy's idle timeout to the longest of its HAProxy backends' timeouts, because Weir has one per proxy.
-     * If any backend has no timeout, removes :on-idle, so that Weir does not reset idle connections.
+     * Sets the proxy's idle timeout. HAProxy has a timeout per backend and Weir has one per proxy, so this method takes
+     * the longest. If any backend has no timeout, idle connections are not reset.
      */
     private void putIdleTimeout(List<HaproxySection> parts) {
         TreeSet<Long> times = new TreeSet<>();

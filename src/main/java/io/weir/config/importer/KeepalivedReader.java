@@ -155,8 +155,8 @@ public final class KeepalivedReader {
     }
 
     /**
-     * Skips a "//" comment. keepalived does not recognize such comments, so a "{" at the end of the line still opens a
-     * block.
+     * Skips a line that its author tried to comment out with "//". keepalived has no such comment syntax, so a "{" at
+     * the end of the line still opens a block.
      */
     private void skipSlashComment(Line line, List<String> words, String lastToken) {
         Directive comment = draft.remarks.dummy(line, "//");

@@ -258,7 +258,7 @@ final class NginxServer {
                 named -> named.pattern.isWildcard() ? -named.pattern.domain().length() : Integer.MIN_VALUE));
         RuleList<NginxServer> servers = new RuleList<>();
         byName.forEach(named -> servers.add(Condition.of(named.pattern), named.server));
-        // Always apply the default server's allow/deny rules: nginx checks access before it selects a server by SNI.
+        // nginx checks allow/deny before it has read the SNI name, so it always uses the default server's rules.
         Routing.Rules dispatch = connection -> servers.firstMatch(connection)
                 .orElse(this)
                 .rules

@@ -39,7 +39,7 @@ record Routing(
         return new Routing(Optional.of(pool), Map.of(), Map.of(), List.of(), List.of(), false);
     }
 
-    /** Evaluates the rules for a listener. Each behavior that Weir cannot reproduce is reported at {@code origin}. */
+    /** Evaluates the rules for a listener. Reports unsupported behavior as a remark on the directive {@code origin}. */
     static Routing of(ImportedListener listener, MatchKeys matchKeys, Rules rules, Directive origin) {
         if ((long) matchKeys.prefixes.size() * matchKeys.names.size() > MAX_SAMPLES) {
             throw new Unsupported("it has too many prefixes and server names together; split the service");

@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Rewrites keepalived's file: removes what Weir replaces, and adds Weir's readiness tracking and notifications. */
+/** Rewrites keepalived's file: removes its load balancing, and adds Weir's readiness tracking and notifications. */
 final class VrrpText {
 
     private static final String FIFO = "/run/weir/vrrp";

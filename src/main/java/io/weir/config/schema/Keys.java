@@ -172,7 +172,9 @@ public final class Keys<R> {
             }
         }
 
-        /** Wraps a getter's result in Optional. Parsing needs no getter, so it gets a stub to save an allocation. */
+        /**
+         * Wraps a getter's result in Optional. Getters are unused during parsing, so a shared stub is returned then.
+         */
         private <T> Function<R, Optional<T>> wrap(Function<R, T> value) {
             return collector == null ? _ -> Optional.empty() : value.andThen(Optional::of);
         }

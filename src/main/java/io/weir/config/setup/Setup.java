@@ -105,9 +105,9 @@ public final class Setup {
 
     /**
      * Returns the addresses that Weir's systemd service must assign at startup, as {@code ADDRESS/BITS dev INTERFACE}.
-     * Omits addresses that the host gets in another way.
+     * Omits addresses that another program has assigned.
      *
-     * @param added the addresses that the service already assigns
+     * @param added the service's current list, which identifies the addresses that Weir itself has assigned
      */
     public List<String> addressesToAdd(List<String> added) {
         return staticAddresses()

@@ -32,7 +32,7 @@ public enum FlowState {
     /** Whether the flow counts as half-open, and so may be evicted. */
     public boolean isHalfOpen() {
         return switch (this) {
-            // A GUEST flow has completed its handshake, but the table had no room for another established flow.
+            // GUEST flows completed their handshake while the table was full, so they remain evictable.
             case SYN_SENT, SYN_RECEIVED, PICKED_UP, PICKED_UP_FIN, GUEST, GUEST_CLOSING -> true;
             case UDP_NEW, UDP_ANSWERED, PER_DATAGRAM -> true;
             case NONE, ESTABLISHED, CLOSING, REPLACED, SHADOWED, SILENT -> false;

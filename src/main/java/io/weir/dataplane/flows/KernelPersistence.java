@@ -32,8 +32,8 @@ import java.util.function.LongSupplier;
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
     /**
-     * Keeps a peer's entry from being echoed back to the peer. Nodes send only recently changed entries, so a newly
-     * received entry is stored as if it had last changed this long ago.
+     * How far to backdate the change time of an entry received from a peer. Only recent changes are replicated, so the
+     * backdated entry is not sent back to the peer.
      */
     private static final int BACKDATE_JIFFIES = 1 << 24;
 

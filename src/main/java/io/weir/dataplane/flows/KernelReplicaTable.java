@@ -140,7 +140,7 @@ public final class KernelReplicaTable implements Replicas {
         Optional<Integer> owner = owners.findId(from);
         Optional<Integer> newOwner = owners.assignId(to);
         if (owner.isEmpty() || newOwner.isEmpty()) {
-            return; // one of the two peers has no owner ID; the next full sync will reassign the flows
+            return; // the flows cannot be reassigned without both owner IDs; the next full sync will repair this
         }
         commands.runAll(flows, (flow, command) -> {
             codec.write(command, FlowCommandAbi.ORDER_TURN, owner.get(), flow, sources);

@@ -100,7 +100,7 @@ public final class OwnFlowTable implements OwnFlows {
     }
 
     private final class SlicedScan implements Scan {
-        /** The number of map reads per batch. If the flow table is full, a batch fills one replication frame. */
+        /** The number of map reads per batch, chosen so that a batch is at most about one replication frame. */
         private static final int SLICES_PER_BATCH = 4;
 
         /** If true, the scan is skipped. This is common on a standby node, which stores only its peers' flows. */

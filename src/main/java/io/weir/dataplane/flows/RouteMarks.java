@@ -36,7 +36,7 @@ public final class RouteMarks {
         routes.forEach((key, _) -> names.put(hash(key), key.getString(HelloAbi.SniKey.NAME.offset())));
     }
 
-    /** Returns a flow's SNI route. The route is unknown if it was removed, or if the flow began on another node. */
+    /** Returns a flow's SNI route. Empty if the route was removed, or if the flow began on another node. */
     Optional<String> of(StoredFlow flow) {
         flowIndex.set(JAVA_INT, 0, flow.index());
         return flow.splice()

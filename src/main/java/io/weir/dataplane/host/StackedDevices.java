@@ -76,9 +76,9 @@ public final class StackedDevices {
     /**
      * Whether this device is one of keepalived's macvlans.
      *
-     * <p>{@code route_localnet} is safe only where Weir sees every packet, and can drop forged ones for 127.0.0.0/8.
-     * Other stacked devices can receive packets that bypass Weir, for example from a sibling macvlan. keepalived's
-     * macvlans use private mode, which blocks such packets.
+     * <p>Weir enables {@code route_localnet} on these macvlans, but on no other stacked device. The sysctl is safe only
+     * if Weir can filter every packet for 127.0.0.0/8. keepalived's macvlans use private mode, so no packet from a
+     * sibling device can bypass Weir.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);

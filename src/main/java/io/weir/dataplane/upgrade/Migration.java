@@ -148,8 +148,8 @@ final class Migration {
     /** Copies the flows from the old table to the new one. Skips flows that already have an up-to-date copy. */
     void copyFlows() {
         adopt(flow -> !isInHandshake(flow)
-                // Copy a flow if it has not ended (ended flows have the state REPLACED), or if Weir aborted it
-                // (FLOW_DELETED), for example for an operator. Weir must keep rejecting an aborted flow's packets.
+                // Skip flows that have ended (REPLACED). Keep those that Weir itself aborted (FLOW_DELETED), because
+                // their packets must still be rejected after the upgrade.
                 && (flow.state() != FlowState.REPLACED || (flow.flags() & FlowAbi.FLOW_DELETED) != 0));
     }
 
@@ -197,7 +197,7 @@ final class Migration {
                     FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_CLAIM);
                 },
                 (_, _) -> {});
-        // Any flow that had traffic during the upgrade may have been taken over from a peer, so claim them all.
+        // This node has forwarded these flows during the upgrade, so record it as their owner in the new table.
         flows.forEach(flow -> {
             if (flow.state() == FlowState.ESTABLISHED && isAtOrAfter(flow.lastSeen(), since)) {
                 batch.add(flow);

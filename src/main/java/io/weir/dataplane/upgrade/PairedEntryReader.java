@@ -180,8 +180,7 @@ final class PairedEntryReader implements OldFlowReader {
                     0,
                     (int) number(values.field("proxy"), entry),
                     values.field("target").getInt(entry),
-                    // The ACK number's low bytes. The first release kept two map entries per flow, one per direction.
-                    // In the target-to-client entry, the field named "proxy" holds these bytes instead of a proxy id.
+                    // The first release stored the ACK number's low bytes in the "proxy" field of the reply entry.
                     hasReply ? number(values.field("proxy"), value) : 0,
                     0,
                     (int) (replySeen - seen) > 0 ? replySeen : seen,

@@ -13,12 +13,12 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * An update to the target state that cluster nodes share.
+ * An update from the cluster about the targets' health, circuit breakers and drains.
  *
  * @param self this node's id
  * @param counts the peers' connection counts for draining targets
  * @param drainPeers the peers that a drain must wait for; empty if unchanged
- * @param unshared the kinds of state that are no longer shared
+ * @param unshared the kinds of state for which sharing has been turned off
  * @param names returns a node's display name
  */
 public record ClusterUpdate(

@@ -65,8 +65,8 @@ public final class Failovers {
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
         status.groups().forEach(targets -> classify(proxy.name(), groups.next(), targets, needed, replaced));
-        // A drain affects all target groups of a proxy. So keep a target drained as long as any group has failed over
-        // from that target to a backup, even if another group needs the target.
+        // A target can belong to several groups, but a drain applies to the whole proxy. So end the drain only when no
+        // group uses a backup in place of this target.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::endDrain);
         replaced.stream().filter(this::isConfirmedDown).forEach(this::startDrain);
     }

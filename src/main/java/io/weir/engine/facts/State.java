@@ -42,7 +42,7 @@ public record State(
         CheckResults checks,
         Map<String, Steering> steering) {
 
-    /** The maximum number of targets. Targets that are used only by flows replicated from peers count too. */
+    /** The maximum number of targets, including the targets of flows replicated from peers. */
     public static final int TARGET_CAPACITY = MapLimits.WEIR_TARGETS;
 
     public static final State INITIAL = new State(

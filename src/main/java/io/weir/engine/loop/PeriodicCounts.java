@@ -57,7 +57,7 @@ final class PeriodicCounts {
         if (usesBreakers(state)) {
             next = circuitsAt;
         } else {
-            // Breakers count errors since the previous reading. Drop it, so a breaker enabled later starts at zero.
+            // Forget the last error counts, so that a circuit breaker starts from zero if it is enabled later.
             previous = Map.of();
         }
         if (!draining(state).isEmpty()) {

@@ -309,8 +309,7 @@ final class Reconciliation {
     /** Combines the errors from attaching to interfaces into one exception. */
     private Optional<DataplaneException> commandFailure(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()
-                // Attaching is optional on an interface that only receives the targets' replies, because Weir can also
-                // translate a reply as it leaves this host.
+                // Ignore attach errors on reply-only interfaces, because Weir can also translate replies at egress.
                 .filter(error -> !plan.orElseThrow().hooks().isOnlyForReplies(state, error.getKey()))
                 .map(Map.Entry::getValue)
                 .reduce((first, second) -> first + "; " + second)

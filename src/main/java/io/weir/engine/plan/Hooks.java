@@ -92,8 +92,7 @@ public record Hooks(Set<String> replies) {
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // A target such as 127.0.0.1 needs Weir on lo only for IPv4/IPv6 translation. Failover is no reason to attach,
-        // because flows to loopback addresses never move between nodes.
+        // A target such as 127.0.0.1 needs Weir on lo only for IPv4/IPv6 translation. Its flows never fail over.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }

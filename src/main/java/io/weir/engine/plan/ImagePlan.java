@@ -40,7 +40,7 @@ public record ImagePlan(
         return basis == State.INITIAL;
     }
 
-    /** Whether this plan has been written to the BPF maps. If so, {@link #ids} has every id that the maps use. */
+    /** Whether this plan has been written to the BPF maps. */
     boolean isInstalled(Image installed) {
         return !isRecovered()
                 && installed.targets() == image.targets()

@@ -128,7 +128,7 @@ public final class ImagePlanner {
         for (RoutePart<?> route : proxyParts.removed.routes()) {
             route.keys().forEach(key -> groups.recordMove(groups.of(route.kind()), routes.get(key)));
         }
-        if (!isPreviousInstalled) { // the last update was not applied, so any listener or route may have changed groups
+        if (!isPreviousInstalled) { // the last update was not applied, so compare all listeners and routes
             for (Image image : List.of(previous.image(), installed.image())) {
                 image.services().forEach((key, service) -> groups.recordMove(service.group(), listeners.get(key)));
                 image.routes().forEach((key, route) -> groups.recordMove(route.group(), routes.get(key)));

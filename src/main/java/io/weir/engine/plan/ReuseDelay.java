@@ -30,8 +30,8 @@ public final class ReuseDelay {
     }
 
     /**
-     * Releases the keys whose reuse delay has passed, and returns those that must still wait. The delay starts when a
-     * key is removed from the BPF maps.
+     * Releases freed IDs for reuse after a delay, and returns those that must still wait. The delay starts when the BPF
+     * maps stop using an ID.
      */
     static <K> Map<K, Long> expire(Map<K, Long> freed, Set<K> inMaps, long now, Consumer<K> release) {
         Map<K, Long> waiting = new HashMap<>();

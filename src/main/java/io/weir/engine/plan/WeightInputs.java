@@ -33,8 +33,8 @@ record WeightInputs(
 
     /** Whether to select targets by hashing only the client's address. */
     boolean isByClient(boolean isPersistent) {
-        // With a sticky table, a hashing algorithm must also hash only the client's address. Otherwise a new client's
-        // connections could reach different targets until the table has recorded a target for that client.
+        // A new client has no entry in the sticky table yet. Hashing only its address keeps its first, parallel
+        // connections on one target.
         return isPersistent || hasStickyTable && algorithm.hashes();
     }
 

@@ -41,8 +41,8 @@ public final class KernelProbes {
         if (result >= 0) {
             new BpfProgram(result).close();
         }
-        // EINVAL and ENOSYS mean that the kernel lacks TC programs or BPF, which is not a permission problem. Treat
-        // every other error as "permission denied".
+        // EINVAL and ENOSYS indicate a missing kernel feature, which the probes will report. Any other error is taken
+        // as a lack of permission.
         boolean isPermitted = result >= 0 || result == -Errno.EINVAL || result == -Errno.ENOSYS;
         return isPermitted ? Optional.of(new KernelProbes()) : Optional.empty();
     }

@@ -26,7 +26,7 @@ public final class NetfilterChains {
     /** An nftables base chain. {@code drops} is true if the chain's default policy is "drop". */
     public record Chain(boolean drops, boolean hasRules) {}
 
-    /** The chains that see forwarded packets; none if the kernel has no nftables. Throws without CAP_NET_ADMIN. */
+    /** The chains that see forwarded packets; none if the kernel has no nftables. Requires CAP_NET_ADMIN. */
     public static List<Chain> ofForwardedPackets() {
         try (NetlinkSocket socket = new NetlinkSocket(NetlinkSocket.NETLINK_NETFILTER)) {
             return socket.dump("chains", NFT_MSG_GETCHAIN, new byte[NFGENMSG_BYTES]).stream()

@@ -127,8 +127,7 @@ final class NameLookups implements AutoCloseable {
 
     /** Reports the addresses of a host name, whether they came from DNS or from the cache file. */
     private void report(NameStatus name) {
-        // If the lookup failed, the addresses may come from the cache file. The engine does not read that file, so it
-        // needs this report anyway.
+        // Report cached addresses even after a failed lookup, because the engine does not read the cache itself.
         if (!name.isUnresolved()) {
             engine.report(
                     new Event.NamesResolved(Map.of(name.host(), name.addresses()), Map.of(name.host(), name.former())));

@@ -76,8 +76,8 @@ final class HookSchedule {
             long pause = nextPause();
             dueAt = now + (verifiesSoon ? FIRST_PAUSE_MS : pause);
         } else if (error.isPresent()) {
-            // The hook's 'status' command has failed, so run its 'take' command to route the addresses to this host.
-            // The failure is normal before 'take' has run. Report an error only if 'take' has already succeeded.
+            // The addresses are not routed to this host, so run the hook's 'take' command next. This is expected at
+            // first, and counts as an error only after a successful 'take'.
             if (takeAttempts > 0 && !hasTakeFailed) {
                 failure = Optional.of("'status' fails after a successful 'take' (" + error.get() + ")");
             }

@@ -40,7 +40,7 @@ final class PolledFile {
         // Avoid reading a half-written file: wait until the file is unchanged between two polls.
         boolean isStable = isUrgent
                 || attributesAtPoll.equals(before)
-                // A file that was replaced during that wait is complete, because a rename is atomic.
+                // A file that keeps being replaced by atomic renames is always complete, so it can be read too.
                 || !before.equals(attributesAtRead) && !isSameFile(before, attributesAtPoll);
         unstablePolls = isStable ? 0 : unstablePolls + 1;
         if (unstablePolls >= MAX_UNSTABLE_POLLS) {

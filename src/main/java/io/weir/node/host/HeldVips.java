@@ -45,7 +45,7 @@ public final class HeldVips {
             }
             pinned.read().services().keySet().forEach(key -> listeners.add(key.address()));
         } catch (DataplaneException otherVersion) {
-            // The BPF maps are unreadable, so only the VRRP roles can tell whether this host has VIPs.
+            // The listeners cannot be read from the BPF maps, so rely on keepalived's state alone.
         }
         Map<IpAddress, String> addresses = HostAddresses.assigned().stream()
                 .collect(Collectors.toMap(IfAddress::address, IfAddress::interfaceName, (_, later) -> later));

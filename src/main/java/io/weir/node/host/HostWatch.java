@@ -171,7 +171,7 @@ public final class HostWatch implements AutoCloseable {
         Set<IpAddress> local = host.addresses();
         for (Endpoint target : targets) {
             if (local.contains(target.address()) && !target.address().isLoopback()) {
-                // This target runs on this host. Weir must see its replies on lo after taking over a peer's flows.
+                // Attach to lo for a local target. After a failover, its replies to inherited flows arrive there.
                 paths.putIfAbsent(target, Sysctls.LOOPBACK);
             }
         }

@@ -58,7 +58,7 @@ public class EngineOperations implements Operations {
         this(engine, probes, store, _ -> {});
     }
 
-    /** @param awaitInterfaces waits until the engine knows the named interfaces, if they exist */
+    /** @param awaitInterfaces waits until the engine has discovered the named interfaces; skips missing ones */
     public EngineOperations(Engine engine, Probes probes, Runnable store, Consumer<Stream<String>> awaitInterfaces) {
         this.awaitInterfaces = awaitInterfaces;
         this.engine = engine;

@@ -34,7 +34,7 @@ public final class TrackedConnections implements Connections {
 
     private static final int END_BATCH = 1024;
 
-    /** The most connection keys that a listing's first scan caches for later pages. They take up to 42 MB. */
+    /** A listing caches up to this many connection keys (42 MB) for its later pages. */
     private static final int READ_AHEAD = 1 << 20;
 
     private static final int GROWTH_FACTOR = 4;
@@ -221,8 +221,8 @@ public final class TrackedConnections implements Connections {
 
         private SortedCursors scan() {
             close();
-            // Reading only the flows' keys is faster than decoding whole flows. It works only for an unfiltered
-            // listing. It also needs a large buffer, because the keys of expired flows are collected too.
+            // An unfiltered listing can read just the flows' keys, which is faster than decoding whole flows. That also
+            // picks up expired flows, so use it only if the buffer is large.
             boolean keysOnly = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             buffer = Optional.of(sorted);

@@ -22,7 +22,7 @@ final class OrphanWait {
     private Optional<String> lastResult = NOT_QUERIED;
     private long delayMillis;
 
-    /** @param query asks the peers, and returns a reason to delay startup, if any. It may block for seconds */
+    /** @param query asks the peers whether startup must wait, and returns the reason. It may block for seconds */
     OrphanWait(Supplier<Optional<String>> query) {
         this.query = query;
     }

@@ -23,10 +23,10 @@ import java.util.function.UnaryOperator;
  * Prepares this node to take over its peers' TCP connections, by adding their targets to the local BPF map. A
  * connection would hang after a failover if its target were missing from the map.
  *
- * <p>Adding a target can fail, for example if the map is nearly full. Such a failure does not show up in the metric
- * {@code lb_unprotected_connections}, but {@code weir standby} detects it before a planned failover.
+ * <p>Adding a target can fail, for example if the map is nearly full. {@code weir standby} detects such a failure, but
+ * the metric {@code lb_unprotected_connections} does not count it.
  *
- * @param withReplicas selects the targets that peers still use
+ * @param withReplicas filters a set of targets down to those that still have replicated flows
  */
 record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> withReplicas) {
 

@@ -104,7 +104,7 @@ public record StoredRevisions(
             }
             Revision plain = firstRevision(local, file);
             Desired desired = read(plain, local.settings(), listDir, Map.of());
-            // Embed the allow and deny lists without this node's name, so that all nodes build the same first revision.
+            // Do not record which node read the access lists, because all nodes must build an identical revision.
             List<StoredList> stored = StoredList.usedBy(desired).values().stream()
                     .map(StoredList::of)
                     .toList();

@@ -76,8 +76,8 @@ public final class BackupTraffic {
                 Listen listen = status.proxy().listen();
                 listen.address()
                         .filter(_ -> listen.addresses().stream().noneMatch(host::has))
-                        // A VIP outside the local subnets may be routed to any VRRP master on purpose. So if this node
-                        // is a master, check only on-link VIPs.
+                        // On a VRRP master, ignore VIPs outside the local subnets. The operator may have routed them to
+                        // this node on purpose.
                         .filter(vip -> masters == 0 || host.isOnLink(vip))
                         .ifPresent(vip -> foreign.put(status.number(), vip));
             }

@@ -83,7 +83,7 @@ public final class ReloadRecord {
 
     /** Saves a copy of the configuration file, to detect later edits. */
     public void recordNodeFile(Desired content) {
-        // With :revisions, the running configuration comes from the cluster, so it does not show what the file said.
+        // A copy is needed only with :revisions, because the running configuration then differs from the file.
         if (content.settings().revisions()) {
             write(nodeFile(file), List.of(ConfigText.compact(content)));
         }

@@ -32,8 +32,8 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
     private static final int MAX_ATTEMPTS = 4;
 
     /**
-     * An access list update is retried only if it is refused within this time of its start. The likely cause is then a
-     * concurrent reload: a busy node refuses at once, whereas a silent peer takes much longer to time out.
+     * Retry an access list update only if it failed faster than this. A fast failure usually means that another reload
+     * was running. A slow failure means that a peer timed out.
      */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
@@ -81,8 +81,8 @@ public final class RevisionMerger implements UnaryOperator<Proposal> {
     }
 
     /**
-     * Whether the operator has edited the file's cluster-wide settings. Returns false if these settings match the
-     * previous file, the running configuration or the defaults.
+     * Whether the operator has edited the cluster-wide settings in the local file. To count as an edit, the settings
+     * must differ from the file's previous version, from the running configuration and from the defaults.
      */
     static boolean hasSharedEdits(Desired file, Desired previous, Desired running) {
         return Stream.of(previous, running, new Desired(List.of(), Settings.DEFAULT))

@@ -43,7 +43,7 @@ class OneTargetRoutesTest {
     }
 
     @Test
-    void the_api_refuses_a_target_that_is_a_duplicate_or_unknown_or_malformed() {
+    void the_api_refuses_duplicate_targets_and_invalid_targets() {
         assertThat(fixture.post(TARGETS_PATH + "10.0.0.1:8080?weight=1", "").statusCode())
                 .isEqualTo(409);
         assertThat(fixture.delete(TARGETS_PATH + "10.0.0.9:80").statusCode()).isEqualTo(404);

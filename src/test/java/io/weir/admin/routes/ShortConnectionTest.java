@@ -25,10 +25,7 @@ import org.junit.platform.commons.support.ReflectionSupport;
 
 class ShortConnectionTest {
 
-    /**
-     * A {@link ShortConnection} omits fields such as the VIP, and refers to an earlier connection in the page that has
-     * the same values. This is the number of those fields.
-     */
+    /** The number of fields, such as the VIP, that a {@link ShortConnection} shares with an earlier connection. */
     private static final int SHARED_FIELD_COUNT = 8;
 
     private static <T> Optional<T> ifSet(int bits, int bit, T value) {
@@ -52,9 +49,10 @@ class ShortConnectionTest {
 
     @Test
     void the_compact_connection_list_survives_a_round_trip_for_every_combination_of_fields() throws IOException {
-        // Each number is a bit mask that selects the fields of one connection.
-        // Count down, so that each row omits a field that the previous row has. This catches a decoder that wrongly
-        // carries values over from the previous row.
+        // Build one connection for each combination of optional fields, using a bit mask.
+        //
+        // In descending order, each connection lacks a field that its predecessor has. This catches a decoder that
+        // keeps stale values.
         List<Integer> combinations =
                 IntStream.range(0, 8 << SHARED_FIELD_COUNT).boxed().toList().reversed();
         Page page = Page.of(

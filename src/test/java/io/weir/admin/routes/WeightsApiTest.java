@@ -47,7 +47,7 @@ class WeightsApiTest {
     }
 
     @Test
-    void a_query_parameter_selects_the_sni_route_or_source_route_for_a_weight_change() {
+    void a_weight_change_can_select_its_route_with_a_query_parameter() {
         fixture.addSniRoute();
         fixture.post(
                 PROXY_PATH + "routes",

@@ -25,7 +25,7 @@ class CheckHasProxiesTest {
             {:proxies []}                                                                           | false
             {:proxies [] :settings {:revisions true}}                                               | true
             """)
-    void the_has_proxies_option_prints_true_if_the_file_has_proxies_or_enables_revisions(String text, String expected) {
+    void a_file_counts_as_configured_if_it_has_proxies_or_enables_revisions(String text, String expected) {
         services.files.put("node.edn", ConfigFile.parse(text, "node.edn"));
 
         assertThat(check("node.edn")).isEqualTo(ExitCode.DONE);

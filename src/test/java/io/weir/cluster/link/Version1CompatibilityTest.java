@@ -132,7 +132,7 @@ class Version1CompatibilityTest {
     }
 
     @Test
-    void the_simulated_version_1_node_sends_the_same_bytes_as_in_a_recorded_session() throws Exception {
+    void the_simulated_version_1_node_reproduces_a_recorded_session() throws Exception {
         ByteArrayOutputStream clientOutput = new ByteArrayOutputStream();
         Version1Peer client =
                 version1Peer(identity("caller", 3), 0x11, new ByteArrayInputStream(recorded("toCaller")), clientOutput);

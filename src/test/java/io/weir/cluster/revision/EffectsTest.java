@@ -58,7 +58,7 @@ class EffectsTest {
 
     /** The summary sees only the file's name, not the targets in it, so it cannot compute their traffic shares. */
     @Test
-    void the_change_summary_does_not_estimate_how_much_traffic_moves_if_targets_come_from_a_file() {
+    void the_change_summary_has_no_traffic_estimate_for_targets_from_a_file() {
         Desired file = web("{:file \"web.txt\"}");
 
         assertThat(Effects.between(file, web("{:file \"web.txt\"} \"10.0.0.3:80\""), Map.of()))

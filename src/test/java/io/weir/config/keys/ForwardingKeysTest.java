@@ -174,7 +174,7 @@ class ForwardingKeysTest {
     }
 
     @Test
-    void forwarding_options_can_be_written_parsed_and_compared() {
+    void forwarding_options_survive_a_round_trip_and_appear_in_diffs() {
         Desired defaults = file("", "V4", FULL_NAT).desired();
         Desired allOptions = file("", "V4", FULL_NAT + ":cross-family true :per-datagram true :on-idle :reset")
                 .desired();

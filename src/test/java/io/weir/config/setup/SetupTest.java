@@ -154,7 +154,7 @@ class SetupTest extends SetupNetworkFixture {
         // The VIP 192.0.2.251 is already present on the simulated host.
         Setup setup = Setup.of(
                 singleNodeRequest(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FakeNetwork());
-        // If something other than Weir added the VIP, Weir's systemd service must leave it alone.
+        // Another program has added the VIP, so Weir must leave it alone.
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
         // If Weir's systemd service added the VIP, the service must keep doing so, or a reboot would lose the VIP.
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))

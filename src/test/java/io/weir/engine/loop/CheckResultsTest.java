@@ -104,7 +104,7 @@ class CheckResultsTest {
         assertThat(weights()).containsExactly(0, 67, 33);
     }
 
-    /** By default, a proxy uses unchecked targets if no target is healthy. The "reject" option turns that off. */
+    /** The proxy has the "reject" option, so that it does not use unchecked targets as a last resort. */
     @Test
     void an_unchecked_target_gets_no_traffic_even_if_a_peer_reports_it_as_healthy() {
         fixture.apply(WITH_CHECKS, "web: eth0 80 reject" + TWO_TARGETS);

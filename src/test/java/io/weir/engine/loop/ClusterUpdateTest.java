@@ -64,7 +64,7 @@ class ClusterUpdateTest {
      * of service until the cluster's shared state also says that it is healthy.
      */
     @Test
-    void a_passing_local_check_does_not_override_an_unhealthy_report_from_an_operator() {
+    void a_target_that_an_operator_marked_unhealthy_stays_down_despite_a_passing_check() {
         fixture.report(update(
                 Map.of(TARGET, new SharedFact.Health(false, "its disk", timestamp(1, PEER)).asManual()),
                 Map.of(),
@@ -190,7 +190,7 @@ class ClusterUpdateTest {
         assertThat(fixture.engine.snapshot().conditions().drain(TARGET)).isEmpty();
         assertThat(fixture.engine.snapshot().conditions().health()).containsKey(TARGET);
 
-        // Discarding affects only the drains received so far. A drain that arrives afterwards takes effect.
+        // If a peer shares a new drain afterwards, that drain takes effect.
         fixture.engine.report(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         fixture.report(drain(timestamp(2, PEER), Optional.empty()));
         assertThat(drain().state()).isEqualTo(DrainStatus.State.DRAINING);

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Formats writes to the data path as readable text, for use in assertions. */
+/** Formats each data path write as readable text, for use in assertions. */
 final class WriteText {
 
     private WriteText() {}

@@ -86,7 +86,7 @@ class FirewallTest {
                 .isEqualTo(drops ? Optional.of("inet filter input") : Optional.empty());
     }
 
-    /** In these cases, the packet is forwarded from eth0 to eth1, and Weir does not know its destination port. */
+    /** The test packet is forwarded from eth0 to eth1, and its destination port is unknown. */
     @ParameterizedTest(name = "{0}: {2}")
     @CsvSource(
             delimiter = '|',

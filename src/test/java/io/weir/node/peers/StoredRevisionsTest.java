@@ -125,9 +125,8 @@ class StoredRevisionsTest {
     }
 
     /**
-     * The test starts from a revision in the format of older Weir versions, which names an access list file but lacks
-     * its entries. A reload must therefore save the entries in use before it replaces them, so that a rollback can
-     * restore them.
+     * Older Weir versions stored only the name of an access list file in a revision, without the file's content. A
+     * rollback to such a revision must still restore the old content.
      */
     @Test
     void a_rollback_restores_the_old_entries_of_an_access_list_file() throws IOException {
@@ -198,7 +197,7 @@ class StoredRevisionsTest {
     @Test
     void startup_fails_if_the_stored_revisions_have_disappeared() throws IOException {
         Revision running = runWithList();
-        // Startup expects stored revisions whenever the marker file "running" exists. Even an empty marker counts.
+        // The marker file "running" shows that this node has stored revisions before. Its content does not matter.
         Files.writeString(directory.resolve("running"), "");
         assertThat(start(false).revision()).contains(running);
 

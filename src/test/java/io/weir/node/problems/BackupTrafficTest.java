@@ -41,7 +41,7 @@ class BackupTrafficTest {
 
     @Test
     void a_vrrp_backup_warns_if_it_forwards_replies_from_a_remote_target() {
-        // Replies from a target on this host always pass through this node, so they are no reason to warn.
+        // A local target's replies always pass through this node, so they cause no warning.
         assertThat(problemsAfterRepliesFrom(Hosts.HOST_ADDRESS)).isEmpty();
         assertThat(problemsAfterRepliesFrom("10.0.0.1")).hasSize(1);
     }

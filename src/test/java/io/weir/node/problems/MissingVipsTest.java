@@ -106,8 +106,8 @@ class MissingVipsTest {
         // Weir restarts. The node is still master but its VIP is gone, so the node must become unready.
         start(true);
         assertThat(poll(WITH_VRRP, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
-        // This time the VRRP role changes during the restart: Master(3) has a newer timestamp. keepalived may have
-        // removed the VIP on purpose, so the node stays ready.
+        // Restart again, but with a VRRP transition in between. keepalived may have removed the VIP during that
+        // transition, so the missing VIP does not make the node unready.
         start(true);
         assertThat(poll(WITH_VRRP, Map.of("clients", new VipRole.Master(3)), host()))
                 .containsExactly(VIP);
@@ -136,7 +136,7 @@ class MissingVipsTest {
         unclaimedVips = Set.of(IpAddress.parse(VIP));
         assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .containsExactly(VIP);
-        // A node that knows that it is a VRRP backup does not report the VIP.
+        // A VRRP backup does not report the VIP.
         assertThat(poll(WITH_VRRP, Map.of("clients", BACKUP), host())).isEmpty();
     }
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests what stops a running rebalance, and that the original lookup table is restored afterwards. */
+/** Tests the events that stop a rebalance. Afterwards, the original lookup table must be restored. */
 class RebalanceStopTest extends RebalanceFixture {
 
     @Test

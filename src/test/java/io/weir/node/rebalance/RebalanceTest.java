@@ -88,7 +88,7 @@ class RebalanceTest extends RebalanceFixture {
     @Test
     void a_rebalance_is_rate_limited_and_resets_the_longest_idle_connections_first() {
         openConnections(90, 0, 0);
-        // Allow 10 resets per second. step() takes the time in milliseconds, and reset() is the total so far.
+        // Allow 10 resets per second. The argument of step() is the time in milliseconds.
         RunningRebalance rebalance = fixture.rebalancer.start("web", 10, 1000);
         assertThat(rebalance.step(0).reset()).isZero();
         assertThat(rebalance.step(500).reset()).isEqualTo(5);

@@ -163,14 +163,14 @@ class ExplainerTest {
                 .contains(text);
     }
 
-    /** Per-datagram UDP flows are not replicated, so {@code weir explain} never mentions failover for them. */
     @Test
-    void explain_mentions_failover_only_for_full_nat_in_a_BGP_cluster() {
+    void the_explain_command_mentions_failover_only_for_full_nat_with_bgp() {
         assertThat(new Node(FULL_NAT, CLUSTER + ROUTED).explain("failover", TCP))
                 .isEmpty();
         assertThat(new Node(FULL_NAT, BGP + ROUTED).explain("failover", TCP)).isEmpty();
         assertThat(new Node("", BGP + CLUSTER + ROUTED).explain("failover", TCP))
                 .isEmpty();
+        // Per-datagram UDP flows are not replicated, so a failover does not affect them.
         Node perDatagram = new Node(PER_DATAGRAM, BGP + CLUSTER + ROUTED);
         assertThat(perDatagram.explain("failover", UDP)).isEmpty();
         assertThat(perDatagram.explain("failover", TCP)).hasSize(1);
