@@ -51,8 +51,8 @@ static __always_inline void track_data(const struct scratch *scratch, struct flo
 {
 	if (flow->flags & FLOW_PROMOTED) {
 		/*
-		 * This is the first packet since the takeover from a peer. Refresh the timestamp before clearing
-		 * FLOW_PROMOTED. Otherwise Weir could reset the flow for being idle.
+		 * The first packet after a takeover makes the flow subject to idle resets again. Refresh the timestamp
+		 * first, so that the expiry timer cannot reset the flow in between.
 		 */
 		flow->seen = jiffies();
 		confirmed_change(scratch, ON_FIRST_PACKET, 0);
@@ -270,8 +270,8 @@ static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch,
 	const struct flow *newer;
 
 	/*
-	 * While the old connection is open, give the newer flow only the target's SYN-ACK or RST. Otherwise an attacker
-	 * could divert the old connection's data by forging a SYN.
+	 * The newer flow could have been created by a forged SYN, so it must not receive the old connection's data.
+	 * Until the old connection has closed, match only SYN-ACKs and RSTs.
 	 */
 	if ((is_established && !(flags & FLOW_REOPENING)) ||
 	    !(flags & FLOW_CLOSED_BY_TARGET || scratch->packet.tcp_flags & (TCP_SYN | TCP_RST)))
@@ -320,9 +320,8 @@ __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 		if (is_direct_reply(context, packet))
 			return STEP_TRACK_CONFIRMED_REPLY;
 		/*
-		 * A second SYN-ACK may mean that the target has opened a new connection, and expects another PROXY
-		 * header. Weir will not send another header, so the client could send a forged one. Block the client's
-		 * packets by marking the flow as reset.
+		 * An unexpected SYN-ACK may mean that the target has accepted a new connection, which has no PROXY
+		 * header. Mark the flow as reset, so that the client cannot send a forged header.
 		 */
 		flow->seen = jiffies();
 		confirmed_change(scratch, ON_CLOSE, FLOW_RESET);

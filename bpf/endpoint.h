@@ -25,10 +25,8 @@ __noinline bool is_from_own_address(struct packet *packet)
 }
 
 /*
- * Whether a target on this host is sending this packet as a full-NAT reply.
- *
- * Such a reply must leave untranslated, because full-NAT replies are always translated at ingress, on the node that
- * receives them.
+ * Whether this is a full-NAT reply that is leaving a target on this host. Such replies are not translated at egress.
+ * The node that receives them translates them at ingress.
  *
  * Fill in scratch->rewrite before the call.
  */
@@ -83,10 +81,7 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 
 	return is_own_full_nat_reply(scratch) ||
 	       (hook_is_egress(packet) && scratch->entry.flow.state == FLOW_SHADOWED && is_from_own_address(packet) &&
-		/*
-		 * With plain NAT, a server's gateway is a Weir node, which will translate the reply. With a full NAT
-		 * listener, the gateway may be an ordinary router, so translate the reply here.
-		 */
+		/* Full NAT does not require the gateway to be a Weir node, so do not rely on the gateway. */
 		!has_full_nat_listener(&scratch->entry) && leaves_by_gateway(context, packet) &&
 		!is_local_source(context, packet, &scratch->rewrite));
 }
@@ -103,8 +98,8 @@ static __always_inline bool is_for_own_server_inline(hook_context *context, cons
 	if (!ethernet)
 		return false;
 	/*
-	 * Serve a local client here if its source address is the VIP. Every backend has the VIP as a local address, so
-	 * a remote backend would send its replies to itself.
+	 * A local client can have the VIP as its source address. Only the local server can answer such a client,
+	 * because with DSR every other server also owns the VIP.
 	 */
 	if (packet->interface == LOOPBACK_INTERFACE)
 		return same_address(packet->key.source, packet->key.destination);

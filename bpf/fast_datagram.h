@@ -28,10 +28,8 @@ static __always_inline __u64 record_summary(const struct flow *flow)
 }
 
 /*
- * Whether a datagram can reuse an existing flow record. The record must have been refreshed recently, and must have the
- * forwarding settings that the caller has chosen in "entry".
- *
- * On success, the record is copied to "entry".
+ * Whether a datagram can reuse an existing flow record. The record must be recent, and must have the same proxy, target
+ * and mode as "entry". On success, the record is copied to "entry".
  */
 static __always_inline bool read_datagram_record(struct flow_entry *entry, const struct settings *settings)
 {

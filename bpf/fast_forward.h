@@ -177,20 +177,16 @@ static __always_inline __s64 translate_in_place(struct packet *packet, void *fra
 }
 
 /*
- * Returns false if another CPU has reused the flow record while the caller was reading it.
- *
- * "digest" serves as a read barrier; see flow_is_unchanged(). It must depend on every field that the caller read.
- * Only the target, mode and tunnel fields may be left out, because this function adds them.
+ * A variant of flow_is_unchanged() for the fast path. It adds the flow's target, mode and tunnel to "digest", so the
+ * caller needs to include only the other fields that it has read.
  */
 static __always_inline bool found_is_unchanged(const struct found_flow *found, __u64 digest)
 {
 	const struct flow *flow = found->flow;
 
 	/*
-	 * An arm64 CPU may reorder reads. Adding these fields to "digest" makes the CPU read them before
-	 * flow_is_unchanged() checks the record.
-	 *
-	 * The caller's earlier reads of the same fields are covered too: reads of one address always stay in order.
+	 * The digest serves as a read barrier, which x86 does not need. Reading a field again here also orders the
+	 * caller's earlier read, because reads of one address are never reordered.
 	 */
 	if (!is_x86())
 		digest += READ_ONCE(flow->target) + READ_ONCE(flow->mode) + READ_ONCE(flow->tunnel.family) +
@@ -211,10 +207,7 @@ static __always_inline int forward_by_mac(hook_context *context, struct packet *
 	return xdp_send(context->ingress_ifindex, route->hop);
 }
 
-/*
- * Combines a tunnel's outer addresses into the "digest" argument for flow_is_unchanged(). The digest is only a read
- * barrier: it forces the CPU to load the addresses first.
- */
+/* XORs a tunnel's outer addresses into one word, for the "digest" argument of flow_is_unchanged(). */
 static __always_inline __u32 outer_address_digest(const void *frame, enum family family)
 {
 	const struct iphdr *ip4 = frame + ETH_HLEN;

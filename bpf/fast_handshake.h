@@ -46,7 +46,7 @@ static __always_inline bool is_unchanged(const struct unlocked_read *read)
 /*
  * Whether the flow with this id is the only flow from its client address and port. Returns false if in doubt.
  *
- * Only one bucket is checked, so the flow must be stored in the bucket that it hashes to, not in an overflow bucket.
+ * The caller must ensure that the flow is in its home bucket, because no other bucket is checked.
  */
 static __always_inline bool is_sole_record(const struct unlocked_read *read, __u32 id)
 {
@@ -127,8 +127,8 @@ __noinline bool accept_syn_ack(hook_context *context, __u32 id, __u64 word, __u3
 	    counters->hop.interface != context->ingress_ifindex)
 		return false;
 	/*
-	 * In plain NAT, a reply can match more than one flow from the same client port. If this port may have a second
-	 * flow, let the slow path choose.
+	 * A client can use one source port for several VIPs, and a plain NAT reply does not contain the VIP. If several
+	 * flows could match, let the slow path choose.
 	 */
 	if (!mode_translates_source(read.flow) && !is_sole_record(&read, id))
 		return false;

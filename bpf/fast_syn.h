@@ -96,9 +96,8 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	entry = &scratch->entry;
 	packet = &scratch->packet;
 	/*
-	 * If this node does not use full NAT, prefetch the flow's bucket right away. Otherwise wait until the listener
-	 * is known: for full NAT, it is faster to prefetch the bucket together with the port index, in
-	 * choose_first_port().
+	 * Prefetch the flow's bucket as early as possible. On a node with full NAT, the best moment depends on the
+	 * listener; see prefetch_for_insert().
 	 */
 	if (!settings->port_sets)
 		prefetch_home_bucket(entry);

@@ -150,11 +150,9 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 	if (served && !taken && !(entry->flow.answered & ANSWERED_DIRECT) && !is_retry_due(scratch, settings))
 		return STEP_TRACK_UNCONFIRMED_REQUEST;
 	/*
-	 * Decide what happens if no other target is available. Refuse the packet if the current target is unusable.
-	 * Otherwise keep the current target (REASON_NONE).
+	 * Set the drop reason to use if no other target is available. With REASON_NONE, the flow keeps its target.
 	 *
-	 * A conflict with a direct connection (flow/direct.h) does not make the target unusable, because that
-	 * connection may have ended.
+	 * A conflicting direct connection (flow/direct.h) causes no drop, because it may have ended by now.
 	 */
 	scratch->reason = taken ? REASON_REPLY_TAKEN : served || !is_syn(packet) ? REASON_NONE : REASON_NO_TARGET;
 	if (movable)
@@ -186,8 +184,8 @@ static __always_inline enum step refuse_opening(struct scratch *scratch, enum re
 /*
  * Creates a half-open flow from scratch->entry.
  *
- * An established flow may already connect the same client port to the same target. Weir detects that conflict later,
- * because checking here would cost a lookup for every SYN of a flood.
+ * Conflicts with established flows are detected only later, because checking here would cost a lookup for every SYN of
+ * a flood.
  */
 __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 {

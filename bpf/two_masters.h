@@ -103,9 +103,8 @@ static __always_inline void note_announcement(const struct packet *packet, const
 		return;
 	}
 	/*
-	 * Record that another VRRP master has announced this address. Ignore announcements from our own MAC addresses,
-	 * which are not a conflict. They arrive if two of our interfaces share a link, or if both masters use the same
-	 * MAC.
+	 * Record the other master's announcement. Ignore it if it has one of our own MAC addresses: it is then our own
+	 * frame, or both masters share a virtual MAC and need no arbitration.
 	 */
 	if (!is_local_mac(local_mac_key(ethernet->h_source, ANY_INTERFACE)))
 		bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
@@ -137,8 +136,8 @@ static __always_inline bool is_first_attempt(const struct packet *packet, const 
 	if (!dropped || now - *dropped > announcement_age)
 		return !bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
 	/*
-	 * Treat a second request within 0.5 s as a duplicate, and ignore it like the first. Linux can send two NDP
-	 * requests at once for a gateway; see rt6_probe().
+	 * A request within 0.5 s of the first is a duplicate and not a retry. Linux can send two NDP requests at once
+	 * for a gateway; see rt6_probe().
 	 */
 	if (now - *dropped < settings->hz / 2)
 		return true;
@@ -160,8 +159,8 @@ __noinline bool is_left_to_other_master(hook_context *context, struct packet *pa
 	enum resolution resolution;
 
 	/*
-	 * Never drop a unicast ARP or NDP request. Its sender is only confirming a MAC that it has cached, not choosing
-	 * between two VRRP masters.
+	 * Handle only broadcast and multicast messages. A unicast request reaches just one master, so it cannot get
+	 * conflicting answers.
 	 */
 	if (!packet || !ethernet || !settings->replicates || !(ethernet->h_dest[0] & 1) || packet->flags & PACKET_VLAN)
 		return false;

@@ -81,8 +81,8 @@ static __always_inline bool may_await_upgrade(hook_context *context, struct scra
 	    !to_listener_port(key) && is_target_host(packet->family, key->source))
 		return true;
 	/*
-	 * An upgrade replaces the egress program last, so that program still knows the old flows. If the reply will
-	 * reach the egress program later, let the reply pass now.
+	 * At ingress, let a reply to a remote client pass. The egress program will translate it: that program is
+	 * upgraded last, and still uses the old flow table.
 	 */
 	if (!hook_is_egress(packet) && !is_own_address(packet->family, key->destination))
 		return false;
@@ -310,9 +310,8 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	if (must_defer_to_tc(packet, &scratch->rewrite.hop))
 		return STEP_DEFER;
 	/*
-	 * Keep a client from reaching the target without Weir's PROXY header. Weir sends one header per flow, and this
-	 * flow's header has been delivered. Another SYN-ACK could let the client open a second connection on the same
-	 * flow, so drop the SYN-ACK.
+	 * Drop a SYN-ACK that arrives after the PROXY header was delivered. It could open a second connection, which
+	 * would have no header; see mode/proxy_guard.h.
 	 */
 	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
 		return refuse(scratch, REASON_HEADER_PENDING);

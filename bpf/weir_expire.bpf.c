@@ -27,8 +27,8 @@
 #define LASTING_SECONDS 10
 
 /*
- * Whether a flow's client address may be forged, because Weir has seen no full handshake. True for UDP, and for
- * short-lived TCP flows with direct server return.
+ * Whether a flow's client address may be forged. UDP has no handshake, and in direct server return Weir sees only half
+ * of it. A DSR flow is trusted once it has lasted LASTING_SECONDS.
  */
 static __always_inline bool may_be_forged(const struct flow *flow, const struct settings *settings)
 {
@@ -103,8 +103,8 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 static __always_inline bool has_failed(const struct flow *flow)
 {
 	/*
-	 * Report no failure if the target answered on an unexpected interface (ANSWERED_UNPROVEN), because the
-	 * handshake may have succeeded. Ignore that flag for DSR flows, which always have it.
+	 * ANSWERED_UNPROVEN means that the target may have answered, so the handshake does not count as failed. In DSR
+	 * that flag is always set, and must be ignored.
 	 */
 	return is_in(IN_HANDSHAKE, flow->state) && (!(flow->answered & ANSWERED_UNPROVEN) || flow->mode & MODE_DSR);
 }
@@ -179,18 +179,16 @@ __noinline int flow_examine(__u32 id)
 	word = flow_word(flow);
 	protocol = flow->protocol;
 	/*
-	 * Another CPU may be closing this flow, which shortens its timeout. If we saw the new state with the old
-	 * timestamp, we would expire the flow too early. So read the state first, and then the timestamp, exactly once.
-	 * track_close() writes them in the opposite order.
+	 * Read the state first and the timestamp second, exactly once. track_close() writes them in the opposite order.
+	 * So if we see a closing flow, we also see its fresh timestamp, and do not expire it too early.
 	 */
 	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
 	idle = elapsed(seen, now);
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
 		/*
-		 * A DSR flow whose client has sent only a SYN must expire after the short syn_timeout. That needs its
-		 * own test. Weir never sees a target's SYN-ACK in DSR, so has_timed_out() assumes that the handshake
-		 * succeeded, and applies the long established_timeout.
+		 * Check the SYN timeout separately for DSR. has_timed_out() gives all DSR flows the long timeout,
+		 * because Weir cannot see whether the target has answered.
 		 */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
@@ -282,8 +280,7 @@ __noinline int bucket_examine(__u32 number)
 		/*
 		 * Cap the flow's age at MAX_AGE, so that the 32-bit value never wraps around.
 		 *
-		 * Another CPU may have created the flow just after we read "now". Its negative age would look huge as
-		 * an unsigned number. The comparison adds one second (hz) to both sides to keep the age positive.
+		 * The extra second (hz) prevents an underflow if another CPU created the flow after we read "now".
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))

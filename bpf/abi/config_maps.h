@@ -196,8 +196,8 @@ struct {
 } settings SEC(".maps");
 
 /*
- * Lets BPF programs read the settings without a map lookup. BPF normally keeps global variables in a map called .bss.
- * Weir's loader uses the map "settings" instead, so this variable holds the settings.
+ * The settings as a global variable, which is faster to read than a map. The loader backs this variable with the map
+ * "settings", in place of the usual .bss map.
  *
  * Do not add other global variables: this one fills the whole map.
  */

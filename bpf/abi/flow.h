@@ -49,10 +49,10 @@ enum flow_flag {
 	FLOW_DELETED = 8,	    /* Weir has ended the flow, for example at an operator's request */
 	FLOW_CLOSED_BY_TARGET = 16, /* the target has finished closing: it sent an RST, or its FIN and final ACK */
 	/*
-	 * Protects a flow from :on-idle :reset just after this node has taken the flow over from a peer. The flow may
-	 * only look idle, because its packets may still go through the peer. The first packet here clears the flag.
+	 * This node has taken the flow over from a peer, and has not seen a packet of it yet. The flow is exempt from
+	 * :on-idle :reset, because the peer may still be forwarding its traffic.
 	 *
-	 * In an EVENT_OPENED event, this flag marks a takeover, as opposed to a new connection.
+	 * User space also reads this flag in EVENT_OPENED, to tell a takeover from a new connection.
 	 */
 	FLOW_PROMOTED = 32,
 	/*
@@ -182,8 +182,7 @@ struct flow {
 	 * The source address of the flow's packets to the target, by forwarding mode:
 	 * - Full NAT: an index in the map "sources", or SOURCE_VIP to use the VIP.
 	 * - Plain NAT: always 0.
-	 * - Direct server return: always SOURCE_VIP, although no address is translated. With this value, flows that
-	 *   differ only in their VIP can coexist in the table.
+	 * - Direct server return: always SOURCE_VIP; mode/dsr.h explains why.
 	 */
 	__u8 source;
 	__u8 mode;	    /* enum flow_mode */
@@ -222,10 +221,7 @@ _Static_assert(__builtin_offsetof(struct flow, family) == __builtin_offsetof(str
  * retransmits its SYN. See flow/direct.h.
  */
 #define ANSWERED_DIRECT 2
-/*
- * The client has sent an RST during a full NAT handshake. Weir keeps the flow after the first RST, because the client
- * may still repeat its SYN; see full_nat_outlives_reset().
- */
+/* The client has sent one RST during a full NAT handshake; see full_nat_outlives_reset(). */
 #define ANSWERED_RESET 4
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
 #define ANSWERED_REFUSED 16 /* the target has refused the SYN, so a retransmitted SYN goes to another target */
@@ -237,10 +233,7 @@ _Static_assert(__builtin_offsetof(struct flow, family) == __builtin_offsetof(str
 
 /* The full addresses of a flow that has an IPv6 address. They are stored in the cache line after the flow's record. */
 struct flow_addresses {
-	/*
-	 * Always 0. This struct shares an array with the flow records, and this field overlaps flow.state. Zero means
-	 * FLOW_NONE, so lookups skip this array element.
-	 */
+	/* Always 0, so that lookups see this cache line as an unused flow record (FLOW_NONE) and skip it. */
 	__u64 none;
 	__be32 client[4];
 	__be32 vip[4];
@@ -297,10 +290,7 @@ WEIR_ASSERT_SIZE(struct check_key, 4);
 struct check {
 	__be32 vip[4];
 	__be32 target[4];
-	/*
-	 * The source address that the target sees for the health check. It has the VIP's IP version. Used only if the
-	 * VIP and the target have different IP versions.
-	 */
+	/* The health check's source address inside the tunnel. Used only if the inner and outer IP versions differ. */
 	__be32 client[4];
 	struct tunnel tunnel;
 	__u32 family; /* the VIP's address family */

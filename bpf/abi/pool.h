@@ -27,10 +27,7 @@ struct load {
 	 * of that order, or 0 before the first use.
 	 */
 	__u32 port_secret;
-	/*
-	 * The position of the next source port in the shuffled order. There are several counters, and the flow's NAT
-	 * source address selects one.
-	 */
+	/* Counts the source ports used so far. Indexed by the NAT source address, modulo PORT_ROTATIONS. */
 	__u16 port_counters[PORT_ROTATIONS];
 	__u32 pad[2];
 };
@@ -73,8 +70,8 @@ struct persistence {
 	__be16 port;   /* the server port of the client's latest connection */
 	__u16 family;  /* the server's address family, or 0 if an operator has cleared the entry */
 	/*
-	 * The time of the client's latest connection, in jiffies. An older connection cannot overwrite this entry.
-	 * Clearing the entry also sets this time.
+	 * The time of the client's latest connection, or the time at which the entry was cleared. Updates from
+	 * connections that began earlier cannot change the server.
 	 */
 	__u32 since;
 	__u32 expires;

@@ -36,10 +36,7 @@ WEIR_ASSERT_SIZE(struct port_slot, 8);
 struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* incremented whenever a slot of this set is reserved */
-	/*
-	 * One entry of the cache of clients that have proved their address during a SYN flood (flow/syn_challenge.h).
-	 * That cache is unrelated to the slots above, and only uses this struct's 4 spare bytes.
-	 */
+	/* A slot of an unrelated table, stored here to use the padding; see flow/syn_challenge.h. */
 	__u32 proof;
 };
 WEIR_ASSERT_SIZE(struct port_set, 128);
@@ -78,8 +75,8 @@ struct port_choice {
 	__u32 half_open;	  /* how many of the ports tried belong to half-open flows */
 	__u32 sequence;		  /* the sequence number of the new flow's SYN */
 	/*
-	 * The targets that this CPU has seen under a SYN flood; see flood_mark(). SYNs from unverified clients to these
-	 * targets skip the search for a free port. Do not clear this field between packets.
+	 * Caches which targets are under a SYN flood; see flood_mark(). Unlike the other fields, this one must be
+	 * preserved from one packet to the next.
 	 */
 	__u32 flooded[FLOODED_TARGETS];
 };

@@ -47,10 +47,7 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 
 struct conflicts {
 	enum confirm_result result;
-	/*
-	 * How many flows from this client port cannot be evicted from the flow table. The flows are matched by hash, so
-	 * the count can be too high.
-	 */
+	/* An upper bound on the number of unevictable flows with this client address and port. */
 	__u32 unevictable;
 	/* A copy of the obsolete record's first 8 bytes, to detect whether the record has since been reused. */
 	__u64 obsolete_word;

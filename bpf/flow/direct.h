@@ -166,10 +166,7 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 
 	if (!tcp)
 		return false;
-	/*
-	 * The caller expects a handshake packet from the target. A data segment is not part of a handshake, so it must
-	 * belong to another connection: one that the client has made directly to the target.
-	 */
+	/* The flow through the VIP is still in its handshake, so any data must belong to a direct connection. */
 	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
 		return true;
 	return matches_direct_connection(context, packet, tcp);

@@ -18,9 +18,8 @@
 /* The highest LRU timestamp. Each bucket has its own clock, which ticks whenever one of its half-open flows is used. */
 #define LRU_MAX 0x7ffe
 /*
- * This bit is set in the LRU timestamp of a FLOW_GUEST flow (a working connection that exceeds the flow limit). It
- * makes that timestamp higher than any half-open flow's. Eviction picks the lowest timestamp, so half-open flows go
- * first.
+ * Added to the LRU timestamp of FLOW_GUEST flows, so that they look newer and are evicted last. Unlike other evictable
+ * flows, these are working connections.
  */
 #define LRU_GUEST 0x8000
 #define LRU_NEVER 0xffff

@@ -109,8 +109,8 @@ __noinline int flow_search(struct flow_entry *entry, enum direction direction, _
 			break;
 	}
 	/*
-	 * entry->states is a cached hint that lets lookups skip the search. Discard the hint after a miss, because
-	 * another CPU may have changed this client's flows since the hint was computed.
+	 * Nothing was found. Invalidate the cached set of this client's flow states, which another CPU may have
+	 * changed.
 	 */
 	entry->states = ANY_STATE;
 	return NO_FLOW;

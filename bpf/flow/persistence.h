@@ -71,10 +71,10 @@ __noinline int persistence_note(__u32 id)
 		     is_later = (__s32)(latest.since - stored->since) > 0;
 
 		/*
-		 * Keep the client's entry, and just extend its lifetime, in two cases:
+		 * Only extend the entry's lifetime, without changing its server, in two cases:
 		 * - The entry already points to this flow's target.
-		 * - An operator has cleared the entry since this flow began. The entry is then a tombstone (family 0),
-		 *   which stops this flow from restoring the old target. It must last as long as the flow.
+		 * - An operator cleared the entry (family 0) after this flow began. The entry must stay cleared for as
+		 *   long as this flow lasts.
 		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)

@@ -300,8 +300,8 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 	if (!key || !set)
 		return NO_SLOT;
 	/*
-	 * Save the reservation counter before searching, so that slot_reserve() can detect a race with another CPU.
-	 * This compare-and-swap changes nothing: it is just a read that the CPU cannot move after the search.
+	 * Read the reservation counter before the search, so that slot_reserve() can detect a concurrent reservation.
+	 * The compare-and-swap serves as a load with a memory barrier.
 	 */
 	reservations = __sync_val_compare_and_swap(&set->reservations, 0, 0);
 	position = port_search(key);

@@ -40,8 +40,8 @@ static __always_inline void probe_again_if_inherited(struct flow *flow)
 }
 
 /*
- * Requests an immediate keepalive probe for a flow that an operator has deleted. This host must reset the connection,
- * and an RST needs valid sequence numbers. The endpoints' answers to the probe supply those numbers.
+ * Starts to reset a connection that an operator has deleted. Weir needs the current sequence numbers for a valid RST,
+ * so it first requests keepalive probes to learn them.
  */
 static __always_inline void probe_deleted(__u32 id, struct flow *flow)
 {

@@ -276,8 +276,8 @@ __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 }
 
 /*
- * Returns the bucket in which to insert the entry. Returns NULL if a duplicate cannot be ruled out without a full
- * lookup. Stores the bucket's insertion count in *inserts.
+ * Returns the bucket for a new flow, and stores its insertion counter in *inserts. Returns NULL if the bucket has
+ * overflowed or has a flow with the same hash. The slow path handles those cases.
  */
 static __always_inline struct flow_bucket *bucket_for_new_client(const struct flow_entry *entry, __u32 *inserts)
 {

@@ -64,10 +64,8 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	/* Whether a half-open flow lives until the client's second SYN retransmission, at 3 s. */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	/*
-	 * How long to wait for a silent target before trying another: normally 0.5 s. With session persistence, the
-	 * client's usual target gets 1.5 s, if the SYN timeout allows it.
-	 *
-	 * The retry itself happens with the client's next SYN, which arrives after 1 s or 3 s.
+	 * The time after which a silent target is given up: 0.5 s, or 1.5 s for a client's sticky target. The retry
+	 * then happens with the client's next SYN.
 	 */
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
 
@@ -92,8 +90,8 @@ static __always_inline struct saved_syn *saved_syn_of(const struct flow_entry *e
 }
 
 /*
- * Returns a per-flow seed for the checksum of a saved SYN. Flows share the slots of the SYN cache, so one flow can
- * overwrite another's SYN. With this seed, another flow's SYN fails the checksum and is not sent by mistake.
+ * Returns a per-flow seed for the checksum of a saved SYN. Flows share the slots of the SYN cache, so the checksum must
+ * also prove which flow the SYN belongs to.
  */
 static __always_inline __u32 saved_syn_seed(const struct flow_entry *entry)
 {

@@ -34,8 +34,8 @@ __noinline int challenge_number(struct flow_key *key)
 }
 
 /*
- * Returns an address's slot in the cache of verified clients. Also computes a token for the address, and writes it to
- * *present. Storing that token in the slot marks the address as verified.
+ * Returns an address's slot in the cache of verified clients. Also writes the address's current token to *present. The
+ * address is verified if the slot holds that token.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {

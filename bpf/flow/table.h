@@ -182,8 +182,8 @@ static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16
 	__u64 ways = 0;
 
 	/*
-	 * For speed, compare four 16-bit tags at once, with one 64-bit subtraction. A matching tag causes a borrow from
-	 * the next tag, which can then appear to match too. So the result lists only candidates.
+	 * For speed, compare four 16-bit tags at once, with the usual SWAR test for a zero field. That test can give
+	 * false positives, so the result lists only candidates.
 	 */
 #pragma unroll
 	for (int i = 0; i < 8; i++) {
@@ -205,10 +205,7 @@ static __always_inline __u64 first_way(__u64 ways)
 	below -= below >> 1 & 0x5555555555555555ULL;
 	below = (below & 0x3333333333333333ULL) + (below >> 2 & 0x3333333333333333ULL);
 	bit = ((below + (below >> 4)) & 0x0f0f0f0f0f0f0f0fULL) * 0x0101010101010101ULL >> 56;
-	/*
-	 * Convert the bit number to a slot number. tagged_ways() compares the slots in groups of four. "bit & 7" is the
-	 * group, and "bit >> 4" is the position within the group.
-	 */
+	/* Convert the bit number to a slot number. tagged_ways() stores slot n in bit 16 * (n % 4) + n / 4. */
 	return way_of((bit & 7) * 4 + (bit >> 4));
 }
 

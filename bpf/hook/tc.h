@@ -116,8 +116,8 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :
 		    /*
-		     * A valid IPv4 header sums to zero, so removing it leaves skb->csum correct. An update is needed
-		     * only if the header has lost its options above.
+		     * An IPv4 header normally sums to zero and needs no update. That no longer holds once its options
+		     * are removed.
 		     */
 		    options &&
 			    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct iphdr), BPF_F_RECOMPUTE_CSUM))

@@ -23,8 +23,8 @@
 #include "select/listener.h"
 
 /*
- * The assumed size of the initial TCP window, in bytes. Any client segment in this window completes the handshake,
- * because the final ACK itself may have been lost.
+ * The assumed size of the initial TCP window, in bytes. If the last ACK of a handshake is lost, Weir accepts a data
+ * segment from this window instead.
  */
 #define FIRST_WINDOW 65536
 
@@ -45,10 +45,7 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.family = target->family,
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
-	/*
-	 * Allow one client port to reach the same target through two VIPs. Two flows with the same client and target
-	 * normally count as duplicates. SOURCE_VIP makes the duplicate check compare their VIPs too.
-	 */
+	/* Make the VIP part of the flow's reply key, so that a client can reach one target through two VIPs. */
 	flow->source = SOURCE_VIP;
 	/* DSR replies bypass Weir, so Weir can never tell whether the target has answered. */
 	flow->answered = ANSWERED_UNPROVEN;

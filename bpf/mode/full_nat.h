@@ -67,9 +67,9 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 }
 
 /*
- * Finds a VIP to use as the NAT source address of a flow between IPv4 and IPv6. Only the proxy's first VIP of the
- * target's IP version is tried. It must be in the target's subnet. Returns its index in the map "sources", or
- * SOURCE_NONE.
+ * Returns a VIP that can serve as the NAT source address for IPv4/IPv6 translation, or SOURCE_NONE. The candidate is
+ * the proxy's first VIP in the target's address family, and it must be in the target's subnet. The result is an index
+ * in the map "sources".
  */
 static __always_inline __u8 vip_for_other_family(const struct service *service, const struct target *target)
 {
@@ -143,10 +143,7 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 	else
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
-	/*
-	 * Use the reply's destination as the VIP. The lookup reads this field only for flows whose NAT source address
-	 * is the VIP (SOURCE_VIP).
-	 */
+	/* With SOURCE_VIP, replies are addressed to the VIP. Lookups for other flows ignore this field. */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;
 	entry->flow.source_port = key->destination_port;
@@ -208,9 +205,8 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 }
 
 /*
- * Whether a client's packet must be held back because the target has not sent its SYN-ACK yet. The target may still
- * have an old connection from the same NAT port, and could accept the packet on that connection. SYNs and RSTs are
- * exempt.
+ * Whether a client's packet must be dropped because the target has not sent its SYN-ACK yet. The target may still have
+ * an old connection from the same NAT port, and could accept the packet on that connection. SYNs and RSTs are exempt.
  */
 static __always_inline bool full_nat_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {

@@ -192,8 +192,8 @@ static __always_inline bool mode_is_guarded(const struct flow *flow)
 }
 
 /*
- * Whether Weir must check that the target's socket is still open before it forwards the client's data. If the socket is
- * gone, the data could open a new connection with a forged PROXY header; see mode/proxy_guard.h.
+ * Whether Weir must check that the target's socket is still open before it forwards the client's data. This prevents
+ * forged PROXY headers; see mode/proxy_guard.h.
  */
 static __always_inline bool mode_confirmed_needs_probe(hook_context *context, struct packet *packet, struct flow *flow)
 {
@@ -293,7 +293,7 @@ static __always_inline bool mode_reply_confirms(hook_context *context, const str
 
 /*
  * Whether the target's packet acknowledges the client's FIN. Weir uses this to decide when a connection is over, so
- * that a single SYN from the same client port may replace the flow.
+ * that the client can reuse its port.
  */
 static __always_inline bool mode_acknowledges_fin(hook_context *context, const struct packet *packet,
 						  const struct flow *flow)

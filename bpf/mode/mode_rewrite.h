@@ -57,10 +57,7 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 	return 0;
 }
 
-/*
- * Combines the fields of "rewrite" into the "digest" argument for flow_is_unchanged(). The digest is only a read
- * barrier: it forces the CPU to finish loading these fields before the flow record is validated.
- */
+/* Sums the fields of "rewrite", for the "digest" argument of flow_is_unchanged(). */
 static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {
 	return rewrite_address_delta(rewrite) + rewrite_port_delta(rewrite) + rewrite->target + rewrite->mode +
@@ -165,8 +162,8 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
 {
 	mode_rewrite_entry(scratch, direction);
 	/*
-	 * With the PROXY protocol, Weir lowers the sequence number of the client's SYN. An ICMP error contains a copy
-	 * of that SYN, in which the original number must be restored.
+	 * Weir has shifted the SYN's sequence number to make room for the PROXY header. Undo that shift in the SYN that
+	 * the ICMP error quotes.
 	 */
 	if (scratch->entry.flow.state == FLOW_SYN_SENT)
 		scratch->rewrite.header_shift = header_length(&scratch->entry);

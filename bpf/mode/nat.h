@@ -15,9 +15,8 @@
 static __always_inline bool nat_can_answer(const struct target *target, const __be32 *client)
 {
 	/*
-	 * Two combinations fail, because the target would send the replies to its own host:
-	 * - The client has a loopback address, such as 127.0.0.1, and the target is remote.
-	 * - The client and a remote target have the same address.
+	 * A remote target cannot reply to an address that it considers local. That rules out a client with a loopback
+	 * address, and a client with the target's own address.
 	 */
 	return address_is_loopback(target->family, client) ? address_is_loopback(target->family, target->address) :
 							     !same_address(target->address, client);

@@ -13,8 +13,8 @@
  * The order is the same in every cycle, so an eavesdropper can learn it and predict ports. Only TCP sequence numbers
  * then protect the connections against forged packets.
  *
- * Each target has PORT_ROTATIONS counters, and a flow's NAT source address selects one of them. Addresses that select
- * the same counter, as all VIPs do, reuse their ports sooner.
+ * Each target has PORT_ROTATIONS counters, and a flow's NAT source address selects one of them. All VIPs share one
+ * counter, so their ports are reused sooner.
  */
 #ifndef WEIR_MODE_PORT_ROTATION_H
 #define WEIR_MODE_PORT_ROTATION_H
@@ -61,8 +61,8 @@ static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 		const __u32 mixed = (number + (secret >> 6 * round)) * 0x9e35 & mask;
 
 		/*
-		 * The hash shuffles only the lower part of the range, 0..mask. So reverse the range after each round,
-		 * which moves the upper part down to be shuffled next.
+		 * Only numbers up to "mask" are hashed. Reverse the range after each round, so that every number gets
+		 * hashed.
 		 */
 		number = last - (number <= mask ? mixed ^ mixed >> (7 - round) : number);
 	}

@@ -56,6 +56,8 @@
  */
 #define GUARD_FIN_AGE 0x7f
 #define GUARD_FIN_TRUSTED 0x80
+/* Marks a replica that waits for its target's reply. The value is the lowest, and so the safest, GUARD_FIN_AGE. */
+#define GUARD_WAITING 1
 
 static __always_inline __u32 age_seconds(const struct flow *flow, const struct settings *settings)
 {
@@ -66,8 +68,8 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
 	/*
-	 * A target may close its socket FIN_WAIT_SECONDS after sending a FIN. FLOW_GUEST_CLOSING does not record the
-	 * time of the FIN. To be safe, count those seconds from the start of the flow.
+	 * This state does not record when the target sent its FIN. Assume the worst case: that the target's FIN-WAIT
+	 * timer has been running since the flow began.
 	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
@@ -113,9 +115,10 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
-		 * Allow the client to retransmit data after this FIN, if that is safe. It is safe in two cases:
-		 * - Weir knows the FIN's sequence number, and so can detect when the target closes its socket.
-		 * - The target closed first, so its TIME-WAIT state rejects any replayed handshake.
+		 * Decide whether the client may retransmit data after this FIN. The data must never reach a target that
+		 * has forgotten the connection, which is guaranteed in two cases:
+		 * - Weir knows the FIN's sequence number, so it will notice the target's final ACK.
+		 * - The target closed first, so it keeps the connection in TIME-WAIT.
 		 */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
@@ -147,10 +150,8 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 }
 
 /*
- * Delays the takeover of a peer's flow, until the target has had time to confirm that the connection is still open. The
- * peer may have failed before it could report a close.
- *
- * The first call starts the delay. Returns true while the client's packets must be blocked.
+ * Whether to block the client briefly after a failover. The replicated flow may be stale, so the target first gets time
+ * to confirm that the connection is still open. The first call starts the wait.
  */
 static __always_inline bool shadow_awaits_reply(struct flow_entry *entry, const struct settings *settings)
 {
@@ -161,11 +162,7 @@ static __always_inline bool shadow_awaits_reply(struct flow_entry *entry, const 
 		return false;
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
-	/*
-	 * Any nonzero value marks the delay as started. The field doubles as the time of the target's FIN
-	 * (GUARD_FIN_AGE), so use 1: assuming an early FIN is the safe choice.
-	 */
-	flow->answered = 1;
+	flow->answered = GUARD_WAITING;
 	flow->seen = jiffies();
 	record_write(entry, SHADOWED);
 	return true;
@@ -190,8 +187,8 @@ __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch
 	if (entry->flow.state == FLOW_SHADOWED)
 		return !(flags & TCP_RST) && shadow_awaits_reply(entry, settings);
 	/*
-	 * This flow was accepted while the table was full (GUESTS), so normal state tracking does not record the
-	 * client's FIN or RST. Record it here for may_open_connection().
+	 * Flows that exceed the table's limit (GUESTS) skip normal state tracking, so record the client's FIN or RST
+	 * here.
 	 */
 	if (flags & (TCP_FIN | TCP_RST)) {
 		entry_apply(entry, ON_FLAGS, flags & TCP_RST ? FLOW_RESET : FLOW_FIN_CLIENT);

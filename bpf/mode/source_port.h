@@ -93,9 +93,8 @@ static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u3
 	if (!is_in_time_wait(slot, settings))
 		return PORT_FRESH;
 	/*
-	 * The SYN's sequence number must be between 256 MiB and 2 GiB ahead:
-	 * - The lower limit is a margin for data that the old connection sent after the slot was written.
-	 * - Beyond the upper limit, TCP's sequence comparison wraps around.
+	 * The target accepts the SYN if its sequence number is higher than the old connection's, by less than 2 GiB.
+	 * Require at least 256 MiB, because the old connection may have sent more data than Weir has recorded.
 	 */
 	return ahead >= 2 && ahead < TIME_WAIT_SEQUENCES / 2 ? PORT_TIME_WAIT : PORT_MAY_COLLIDE;
 }
@@ -122,9 +121,10 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 }
 
 /*
- * Whether NAT must avoid this source port, because the target's replies could be mistaken for requests to a listener.
+ * Whether the flow's NAT source port conflicts with a listener. Replies to that port would be mistaken for new client
+ * traffic.
  *
- * The caller must already have checked that the port is a listener's port.
+ * This is the slow part of the test. Call it only after a match on the port number.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -133,8 +133,8 @@ __noinline bool collides_with_listener(struct flow_entry *entry)
 	if (!entry || !may_be_in_range(entry->flow.source_port))
 		return true;
 	/*
-	 * A listener's port range is unavailable for NAT only on the listener's own address. Ranges can be large, so
-	 * NAT needs those ports on all other addresses.
+	 * Port ranges can be large, and excluding them everywhere could exhaust the NAT ports. So for a range, compare
+	 * the listener's address too.
 	 */
 	source_address(source, &entry->flow, entry->addresses.vip, 4);
 	return listener_at(source, entry->flow.source_port, entry->flow.protocol, translated_family(&entry->flow));
@@ -217,8 +217,10 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Tries to free a NAT source port by evicting the flow that holds it. "most" is the highest acceptable holder_cost().
- * "id" is the flow that needs the port, or NO_FLOW for a new connection.
+ * Tries to free a NAT source port by evicting the flow that holds it.
+ *
+ * - most: the highest acceptable cost of the eviction
+ * - id: the existing flow that needs the port, or NO_FLOW for a new connection
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -230,10 +232,8 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 	if (!holder || slot.flow == (__u32)id)
 		return;
 	/*
-	 * Evict the flow that holds the port, if either condition is true:
-	 * - Its eviction cost is low enough.
-	 * - It is not established, and the new flow needs this exact port. That applies to flows copied from a peer or
-	 *   by an upgrade (id >= 0).
+	 * An existing connection (id >= 0) cannot change its port. It may therefore evict any flow that is not
+	 * established, even if the cost exceeds the limit.
 	 */
 	if (holder_cost(word, elapsed(holder->seen, jiffies()), settings) <= most ||
 	    (id >= 0 && state_of(word) != FLOW_ESTABLISHED))
@@ -265,8 +265,8 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 }
 
 /*
- * Returns a token that means "this flow's target is under a SYN flood right now". port_choose() caches the token to
- * skip futile port searches. The token includes the current time, so it expires at the next jiffy.
+ * Returns the cache entry that marks this flow's target as flooded, so that port_choose() can skip futile searches. The
+ * entry contains the current time, and so is valid for only one jiffy.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {

@@ -110,9 +110,9 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * "acknowledgment" is part of a union, which an older Weir may have left unset for UDP. So use defaults:
-	 * - A half-open UDP flow reads the union as udp_timeout. 0 selects the global timeout.
-	 * - Any other UDP flow reads it as target_checked, which gets the current time.
+	 * This field is a union, and an older Weir may have left it unset for UDP. So write defaults for UDP:
+	 * - half-open flow: udp_timeout = 0, which selects the global timeout
+	 * - other flows: target_checked = now
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

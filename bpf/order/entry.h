@@ -64,23 +64,26 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 #define MAX_REPORT_DELAY_SECONDS 5
 
 /*
- * Whether a peer's report of a FIN or RST is about this flow, rather than an earlier connection from the same client
- * port.
+ * Whether to accept a peer's report that this flow has closed, even if the report is several seconds late. Two kinds of
+ * flows depend on such reports, because their keepalive probes can go unanswered:
+ * - Inherited DSR flows. A false report does no harm, because forwarding continues.
+ * - Flows with a random NAT port or sequence offset. A false report is unlikely, because that value must match.
+ */
+static __always_inline bool accepts_late_reports(const struct flow *flow)
+{
+	return (flow->mode & MODE_DSR && flow->probes & PROBE_INHERITED) || has_random_translation(flow);
+}
+
+/*
+ * Whether a peer's report of a close refers to this flow, and not to an earlier connection from the same client port.
+ * The reported connection must not be older than this flow, apart from a small tolerance.
  *
- * The test compares the ages of the two connections, with a tolerance for replication delay. If a valid report is
- * rejected because it came too late, keepalive probes normally detect the close.
- *
- * Two kinds of flows get a larger tolerance, because keepalive probes may not work for them:
- * - A DSR flow that was taken over from a peer. A wrong match is harmless here, because forwarding continues.
- * - A flow with a random NAT port or sequence offset. A wrong match is unlikely here, because the caller has compared
- *   that random value too. (With BGP, the answers to this node's probes can be routed to another node.)
+ * A valid report can be rejected if it arrives late. Keepalive probes then normally detect the close.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)
 {
-	bool is_inherited_dsr = flow->mode & MODE_DSR && flow->probes & PROBE_INHERITED;
-	__u32 margin = is_inherited_dsr || has_random_translation(flow) ? MAX_REPORT_DELAY_SECONDS * settings->hz :
-									  settings->hz / 2;
+	__u32 margin = accepts_late_reports(flow) ? MAX_REPORT_DELAY_SECONDS * settings->hz : settings->hz / 2;
 
 	return order->age <= elapsed(flow->created, now) + margin;
 }

@@ -24,8 +24,8 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 }
 
 /*
- * Whether our flow may be the same connection that a peer reports. If our flow is much older than the reported age, it
- * must be an earlier connection from the same port.
+ * Whether our flow began at about the same time as the connection that a peer reports, or later. A much older flow must
+ * be an earlier connection from the same port.
  */
 static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
 					    const struct flow_entry *entry, const struct settings *settings)
@@ -49,10 +49,8 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 /*
  * Whether a peer reports a full NAT connection as open, although this node has seen it close.
  *
- * The caller must ignore such a report. Otherwise:
- * 1. This node stores a replica of the peer's flow.
- * 2. The replica needs the NAT port that our closed flow holds, and evicts that flow.
- * 3. Our flow may be gone before we have told the peer about the close.
+ * The caller must ignore such a report. Storing it would overwrite our closed flow, and the peer might then never learn
+ * of the close.
  */
 static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
 					    const struct settings *settings)
@@ -102,8 +100,8 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 }
 
 /*
- * Whether a peer's report ("order") is outdated, because another peer has already reported a newer connection
- * ("shadow"). This happens when a client reconnects from the same port through a different node.
+ * Whether a peer's report is outdated, because the stored replica is a newer connection from another peer. This happens
+ * when a client reconnects from the same port through a different node.
  */
 static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)
 {
@@ -208,12 +206,10 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * Takes a flow over from a peer if the flow's packets got here before its replica:
- * 1. A connection's traffic moves from the peer to this node.
- * 2. This node has no replica yet, and starts forwarding the connection mid-stream (PICKED_UP).
- * 3. The replica arrives.
+ * Takes ownership of a newly replicated flow, if this node is already forwarding its packets. That happens when a
+ * failover is faster than replication.
  *
- * If the peer remained the owner, it might never learn of a FIN or RST that this node forwarded in step 2.
+ * The peer must not remain the owner, because it may have missed the connection's FIN or RST.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

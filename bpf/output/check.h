@@ -36,8 +36,8 @@ static __always_inline bool check_owns(hook_context *context, const struct packe
 		check->has_begun = true;
 	}
 	/*
-	 * Detect that another connection has reused the health check's port: its SYN has a different sequence number.
-	 * This can happen because *check is kept after the socket closes, so that the last packets are translated.
+	 * This entry outlives the health check's socket, to translate its last packets. A SYN with a new sequence
+	 * number means that an unrelated connection has reused the port.
 	 */
 	if (tcp && is_syn(packet) && check->sequence != tcp->seq)
 		check->has_ended = true;

@@ -60,10 +60,7 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	 */
 	if (queue->fragments && elapsed(queue->seen, now) > settings->hz)
 		queue->fragments = 0;
-	/*
-	 * An empty queue may have an old timestamp. Refresh it before counting this packet, or another CPU could apply
-	 * the reset above and erase the new count.
-	 */
+	/* Update the timestamp before the count. Otherwise another CPU could take the queue for stale, and reset it. */
 	if (!queue->fragments)
 		queue->seen = now;
 	/*

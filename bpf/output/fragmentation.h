@@ -62,8 +62,8 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
 	/*
-	 * The packet is about to be re-injected at ingress, where XDP must leave it for TC to split. XDP cannot see
-	 * SPLIT_MARK, but always leaves fragments to TC. So mark the packet as a fragment.
+	 * Set the "more fragments" flag, so that XDP passes the re-injected packet on to TC. XDP cannot read the mark
+	 * in skb->cb, but it passes all fragments.
 	 */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;

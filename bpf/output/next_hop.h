@@ -45,7 +45,7 @@ static __always_inline enum reason fib_failure_reason(long result, const struct 
 /*
  * Returns the MTU of an interface, or 0 if the interface does not exist.
  *
- * Most callers treat an MTU of 0 as unlimited. Only link_local_obstacle() takes it literally.
+ * A next hop with MTU 0 has no size limit in the slow path, unless the target is link-local.
  */
 static __always_inline __u16 interface_mtu(hook_context *context, __u32 interface)
 {
@@ -275,9 +275,8 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 /*
  * An entry in the cache of next hops towards clients. Many flows can share one entry.
  *
- * Readers take no lock. During a read, another CPU may overwrite the entry, or reuse the flow record for another
- * client. To detect both races, flow.client_hop holds a checksum of the next hop and the client's address and port. A
- * mismatch is a cache miss.
+ * Readers take no lock, and validate the entry against a checksum in the flow record (flow.client_hop). The checksum
+ * covers both the next hop and the client, so a concurrent change to either one causes a cache miss.
  */
 union hop_words {
 	struct hop hop;

@@ -15,14 +15,14 @@ static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 }
 
 /*
- * The kernel cannot forward to a link-local target, so Weir must send the packet itself. Returns REASON_LINK_LOCAL if
- * Weir can send it, or else the reason for dropping it.
+ * Checks whether Weir can send a packet to a link-local target. Returns the reason to count: REASON_LINK_LOCAL if the
+ * packet can be sent, and otherwise a drop reason.
  */
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {
 	/*
-	 * Drop the packets that Weir cannot send itself. Passing them to the kernel would not help, because the kernel
-	 * would look for the link-local target on the incoming interface.
+	 * Other packets like these are left to the kernel. But the kernel cannot forward to a link-local address on
+	 * another interface, so drop them.
 	 */
 	if (exceeds_mtu(packet, hop->mtu) || has_inner_vlan_tag(packet) || packet->flags & PACKET_OPTIONS)
 		return REASON_LINK_UNREACHABLE;

@@ -230,8 +230,8 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 	popped->protocol = context->vlan_present ? context->vlan_proto : ethernet->h_proto;
 	popped->tag = context->vlan_present ? context->vlan_tci : bpf_ntohs(inside->tag);
 	/*
-	 * Only a VLAN tag in the packet data prevents resizing; a tag in the skb's metadata is harmless. Popping the
-	 * outer tag also moves any second tag into the metadata.
+	 * One pop is enough even with two VLAN tags. The kernel moves the second tag into the skb's metadata, where it
+	 * does not prevent resizing.
 	 */
 	return !bpf_skb_vlan_pop(context);
 }
@@ -243,8 +243,8 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
 	/*
-	 * There is no helper that cancels checksum offload, but removing a packet's headers has that side effect. So
-	 * add HEADERS_MAX spare bytes, and then remove as many bytes from the front.
+	 * To cancel checksum offload, remove the packet's headers; BPF has no direct way. Grow the tail by the same
+	 * amount first, so that the final length is right.
 	 */
 	return !bpf_skb_change_tail(context, ETH_HLEN + HEADERS_MAX + length, 0) &&
 	       !bpf_skb_adjust_room(context, -HEADERS_MAX, BPF_ADJ_ROOM_MAC, 0);
@@ -290,8 +290,8 @@ __noinline int answer_send(hook_context *context, __u32 length)
 }
 
 /*
- * Turns a TCP segment of a deleted flow into an RST, and sends a copy to the segment's destination. The caller must
- * reset the segment's sender.
+ * Resets the receiver of a TCP segment, by turning the segment into an RST and forwarding a clone. Resetting the sender
+ * is up to the caller.
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {

@@ -27,8 +27,7 @@ __noinline int syn_restore(struct scratch *scratch, struct syn_arrival *arrival)
 	if (!saved || !answer || !arrival)
 		return 0;
 	/*
-	 * answer_ip_header() builds a reply to "packet". To get a header from the client to the VIP, describe a packet
-	 * from the VIP to the client.
+	 * The SYN goes from the client to the VIP. Set the addresses in reverse, because answer_ip_header() swaps them.
 	 */
 	packet = &scratch->packet;
 	__builtin_memcpy(packet->key.source, scratch->entry.addresses.vip, sizeof(packet->key.source));

@@ -56,8 +56,8 @@ static __always_inline bool translate_transport(hook_context *context, const str
 			       rewrite_port_delta(rewrite) + mode_delta))
 		return false;
 	/*
-	 * Keep skb->csum, the kernel's sum over the packet, from counting the address change twice. Both
-	 * hook_fix_checksum() and the later replacement of the IP header add that change, so subtract it once.
+	 * hook_fix_checksum() has added the address change to skb->csum. Undo that, because replacing the IP header
+	 * will add the change again.
 	 */
 	if (packet->family == FAMILY_V6)
 		hook_update_checksum(context, (__u16)~checksum_fold(rewrite_address_delta(rewrite)));

@@ -104,8 +104,8 @@ static __always_inline enum reason parse_quote(hook_context *context, const stru
 	quote->key.source_port = ports->dest;
 	quote->key.destination_port = ports->source;
 	/*
-	 * A genuine ICMP error is addressed to the sender of the packet that it quotes. That sender is in
-	 * quote->key.destination, because the key is stored with source and destination swapped.
+	 * A genuine ICMP error is addressed to the sender of the packet that it quotes. (The quoted key is stored
+	 * reversed, so its "destination" is that sender.)
 	 */
 	return same_address(quote->key.destination, packet->key.destination) ? REASON_NONE : REASON_ICMP_UNMATCHED;
 }
@@ -170,8 +170,8 @@ static __always_inline int quote_rewrite(hook_context *context, const struct pac
 	__u32 header_delta = rewrite_port_delta(rewrite) + mode_delta;
 	__u32 transport_delta = rewrite_address_delta(rewrite) + header_delta;
 	/*
-	 * The ICMP checksum covers the whole quoted packet. In IPv4, a new address and the updated IP header checksum
-	 * cancel out, so leave the addresses out of the delta. IPv6 has no header checksum, so its addresses count.
+	 * Compute the change to the ICMP checksum. In IPv4, the new addresses have no effect on it, because the quoted
+	 * IP header still sums to zero after its own checksum is updated.
 	 */
 	__u32 delta = packet->family == FAMILY_V6 ? transport_delta : header_delta;
 

@@ -69,8 +69,8 @@ static __always_inline __u32 append_group(struct answer *answer, __u32 at, __u32
 	if (!(elided >> index & 1))
 		return append_number(at, index ? ':' : 0, group, 16);
 	/*
-	 * Write ":" for the first elided group. The second colon of "::" normally comes from the next printed group,
-	 * such as ":1". If the address ends in "::", the last group (index 7) writes that colon instead.
+	 * A run of elided groups prints one colon, and the next group adds the other. At the end of the address there
+	 * is no next group, so print both.
 	 */
 	return index == 7 || !(elided << 1 >> index & 1) ? append_byte(answer, at, ':') : at;
 }

@@ -33,8 +33,8 @@
 #define HEADERS_PER_SECOND 10
 
 /*
- * Forwards a handshake packet, leaving a gap in the client's sequence numbers. The PROXY header will fill that gap
- * later; see mode/proxy_protocol.h.
+ * Forwards a handshake packet with its sequence numbers shifted, to make room for the PROXY header. See
+ * mode/proxy_protocol.h.
  */
 static __always_inline enum step pass_shifted(struct scratch *scratch)
 {
@@ -94,8 +94,8 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 	if (!should_send)
 		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * This packet is about to be overwritten with the PROXY header. If the client's data does not fit behind the
-	 * header, clone the packet first. The clone re-enters at ingress, and delivers the data later.
+	 * This packet is about to be replaced by the PROXY header. If that would lose client data, re-inject a clone of
+	 * the packet, which is forwarded after the header.
 	 */
 	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
 		count_reason(REASON_REWRITE_FAILED);
@@ -163,8 +163,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		if (!is_spliced(&entry->flow))
 			return STEP_CONFIRM;
 		/*
-		 * An SNI-routed flow stays half open until the target acknowledges the TLS ClientHello. For now, only
-		 * record that the PROXY header has arrived.
+		 * The target has acknowledged the PROXY header. With SNI routing, do not confirm the flow yet: the
+		 * target must also acknowledge the ClientHello.
 		 */
 		entry->flow.answered |= ANSWERED_DELIVERED;
 		record_write(entry, IN_HANDSHAKE);
@@ -193,10 +193,8 @@ static __always_inline enum step hook_track_header(hook_context *context, struct
 	if (!is_later_fragment)
 		return track_request_before_header(context, scratch);
 	/*
-	 * Drop non-first fragments until the target has the real PROXY header. This prevents an attack:
-	 * 1. On an earlier connection, the client sends only the first fragment of a packet with a forged header.
-	 * 2. The target keeps that fragment for reassembly.
-	 * 3. The client reconnects and sends the other fragments, so the target reads the forged header first.
+	 * Drop non-first fragments until the target has the real PROXY header. They could complete a forged header,
+	 * whose first fragment an attacker has left in the target's reassembly queue.
 	 */
 	return scratch->entry.flow.answered & ANSWERED_DELIVERED ? STEP_TRANSLATE :
 								   refuse(scratch, REASON_HEADER_PENDING);

@@ -39,19 +39,14 @@ static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, _
 {
 	for (int i = 0; i < LIMIT_TRIES; i++) {
 		/*
-		 * Read the bucket first and the clock second. In the opposite order, this race could bypass the limit:
-		 * 1. This CPU reads the clock.
-		 * 2. The clock ticks, and another CPU takes the last token, which advances *full_at.
-		 * 3. By this CPU's outdated clock, *full_at is now impossibly far in the future.
-		 * 4. This CPU therefore discards the value, and starts with a full bucket.
+		 * Read the bucket before the clock. Otherwise another CPU could store a newer time in between. That
+		 * time would look invalid below, and the bucket would be refilled by mistake.
 		 */
 		__u64 before = *(volatile __u64 *)full_at;
 		__u64 now = bpf_jiffies64() * rate;
 		/*
-		 * "from" is the time at which the token bucket will be full, or "now" if it is full already.
-		 *
-		 * Refilling never takes longer than "capacity". A stored time beyond that is left over from an old rate
-		 * setting, so start again with a full bucket.
+		 * Use the stored time only if it is in the future and within range. Otherwise start with a full bucket.
+		 * A time can be out of range after the rate has been reconfigured.
 		 */
 		__u64 from = before > now && before - now <= capacity ? before : now;
 

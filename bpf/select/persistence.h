@@ -17,8 +17,10 @@
 #include "select/persistence_key.h"
 
 /*
- * Compares the group's nth target with the address in a session persistence entry. Returns the target's index if the
- * addresses match, and 0 if not. Returns -1 if the group has no nth target.
+ * Checks whether the group's nth target is the client's stored server. Returns:
+ * - the target's index, if it is that server
+ * - 0, if it is another server
+ * - -1, at the end of the group
  */
 __noinline int member_on_server(struct choice *choice, struct persistence *stored, __u32 n)
 {

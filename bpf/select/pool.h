@@ -92,10 +92,7 @@ static __always_inline void compare_member(struct search *search, __u32 target, 
 	}
 }
 
-/*
- * Advances the search by one batch, and returns the batch's size. If the search wraps around the end of the list, that
- * batch is split in two.
- */
+/* Advances the search by one batch of targets, and returns the batch's size. A batch stops at the list's end. */
 static __always_inline __u32 advance_search(struct search *search)
 {
 	const __u32 active = search->list.active;
@@ -166,10 +163,7 @@ static __always_inline __u64 *datagram_counter(const struct packet *packet, cons
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice, const __u64 *turn)
 {
-	/*
-	 * Do not use a random number here. The slow path may repeat this selection for the same datagram, and a
-	 * different result would skew the targets' shares.
-	 */
+	/* Use a counter or a hash instead of a random number, so that the choice is repeatable. */
 	const __u64 number = turn ? READ_ONCE(*turn) : hash_mix(choice->slot, packet->identification);
 
 	choice->has_turn = turn != NULL;

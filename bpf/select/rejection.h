@@ -33,9 +33,8 @@ __noinline bool is_rejected(struct packet *packet, enum reason reason)
 		return false;
 	service = listener_find(packet);
 	/*
-	 * Before rejecting the client for lack of a target, confirm with select_slot() that the listener really has
-	 * none. The reason code alone is not enough: it is also used for a peer's healthy connection whose target this
-	 * node does not know.
+	 * Before sending an RST for lack of a target, confirm that the listener really has none. The packet could
+	 * instead belong to a peer's working connection, whose target this node does not know.
 	 */
 	return service && service->flags & SERVICE_REJECT &&
 	       (reason == REASON_OWN_CLIENT || reason == REASON_TARGET_FULL ||

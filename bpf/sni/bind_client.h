@@ -121,8 +121,8 @@ static __always_inline bool is_keepalive(const struct hello *hello, const struct
 }
 
 /*
- * Whether to drop a segment that has this connection's addresses and ports, but the wrong sequence numbers. Forwarding
- * that segment could disturb the connection while Weir is still setting it up.
+ * Whether to drop a stray segment, that is, one with unexpected sequence numbers. Such segments are dropped only while
+ * they could disturb the connection's setup.
  */
 static __always_inline bool blocks_foreign(const struct hello *hello, const struct segment *segment)
 {
@@ -166,17 +166,14 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * An offset of 0 means that this is the client's first segment, and that its cookie is valid. Open a
-	 * connection, unless one exists already. If the client has sent a new SYN (FLOW_REOPENING), the existing
-	 * connection does not count.
+	 * This is the client's first segment, with a valid SYN cookie. If an SNI-routed flow already exists, the
+	 * segment is only a retransmission, unless the client is reconnecting (FLOW_REOPENING).
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * Clear FLOW_REOPENING if it was a false alarm:
-	 * 1. A SYN matched this flow, so Weir assumed that the client was reconnecting, and set the flag.
-	 * 2. Now a segment arrives without a valid cookie, so the client is still using its old connection.
-	 * Keep the flag if the flow has seen a FIN or RST, because this segment may just have been delayed.
+	 * A segment without a valid cookie shows that the client is still using its old connection. So cancel the
+	 * pending reconnect. Do not cancel it after a FIN or RST, because the segment may just be late.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -249,8 +246,8 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the timer for SNI timeouts, which needs a clone of this packet (see tick.h). The timer uses the clone
-	 * as a template for its own TCP segments, so the packet must have no IP options.
+	 * Start the SNI timer (see tick.h). The timer builds its segments from a clone of this packet, and cannot
+	 * handle IP options.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);
@@ -274,10 +271,7 @@ static __always_inline void time_out_handshake(struct flow_entry *entry, const s
 {
 	if (!record_peek(entry, DIRECTION_FORWARD, IN_HANDSHAKE))
 		return;
-	/*
-	 * Weir has given up on this handshake, so make the flow expire now. Its own timeout would come later, because
-	 * each retransmitted SYN restarted it. Until then, the dead flow would delay a drain of its target.
-	 */
+	/* Weir has given up on this handshake. Expire the flow now, so that it does not delay a drain of its target. */
 	entry->flow.seen = jiffies() - half_open_timeout(settings, &entry->flow) - 1;
 	record_write(entry, IN_HANDSHAKE);
 }

@@ -57,8 +57,8 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 			hello->tries = 0;
 			hello_set_timer(hello, jiffies());
 			/*
-			 * The target refused the connection, so try the next target. Weir sends a SYN only while it
-			 * handles a packet from the client. Inject an empty one, so that the retry happens now.
+			 * The target refused the connection, so try the next target. Retries are driven by client
+			 * packets, so inject an empty client packet to trigger one now.
 			 */
 			hello_inject(context, hello, hello->spans[0].to, 0);
 			return bind_drop(binding, REASON_SYN_REFUSED);
@@ -76,8 +76,8 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 	    is_direct_reply(context, &scratch->packet))
 		return BIND_BALANCE;
 	/*
-	 * The target's answer comes from an old connection with the same ports, which blocks our SYN. Reset that old
-	 * connection (RFC 9293 section 3.5.1). If we have sent only one SYN, retransmit it at once.
+	 * The target still has a stale connection with the same ports, and has not accepted our SYN. Reset the stale
+	 * connection (RFC 9293 section 3.5.1). After a first attempt, also resend the SYN immediately.
 	 */
 	if (hello->tries == 1)
 		hello_set_timer(hello, jiffies());
@@ -158,8 +158,8 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	if (!has_pending_bytes(hello, &entry->flow))
 		return REASON_NONE; /* no record_write() needed: splice_flow() stores the flow as established */
 	/*
-	 * Remove any old flow that would match this flow's replies. A target's reply does not contain the VIP. So two
-	 * flows have identical replies if a client reuses its port to reach the same target through another VIP.
+	 * The client may have used the same port and target before, through another VIP. Remove that old flow, because
+	 * it would match this flow's replies.
 	 */
 	resolve_conflicts(entry);
 	hello_enter(hello, STAGE_REPLAYING);
@@ -180,8 +180,8 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * Check whether Weir may have lowered its advertised MSS after answering this client's SYN. The client would
-	 * then still use the old, larger MSS. The sum below is the longest time that can have passed since that SYN.
+	 * Check whether the advertised MSS was lowered after this client's handshake. The time of the handshake is not
+	 * stored, so assume the earliest possible time.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +

@@ -138,10 +138,8 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot that stores an evicted connection's SYN cookie.
- *
- * Eviction loses the client's buffered data, so Weir must reset the connection. The cookie lets Weir recognize the
- * client's next segment and answer with an RST.
+ * Returns the slot that remembers an evicted connection, by its SYN cookie. Weir uses it to answer the client's next
+ * segment with an RST.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -170,10 +168,7 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 		return HELLO_WAYS;
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
-	/*
-	 * This connection may have been evicted earlier, and marked for a reset because its buffered data was lost. The
-	 * client is now resending that data, so remove the mark.
-	 */
+	/* The client is resending its data from the start, so an earlier eviction no longer requires a reset. */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;
 	hello_end(hello, way < HELLO_WAYS ? HELLO_ABANDONED : HELLO_EVICTED);

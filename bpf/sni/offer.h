@@ -46,8 +46,8 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 	__u32 offered = offered_mss(learnt, hello->arrival.family, settings);
 
 	/*
-	 * Learn only an MSS that is the target's own limit. Some targets just echo the client's MSS, and learning that
-	 * value would let one client lower the MSS for all clients. A value below the client's MSS cannot be an echo.
+	 * Ignore the target's MSS unless it is smaller than the client's. Some targets just echo the client's MSS,
+	 * which would let one client lower the MSS for everyone.
 	 */
 	if (mss >= hello->client_mss || mss >= mss_of(ETH_DATA_LEN, hello->arrival.family))
 		return false;
@@ -65,10 +65,8 @@ static __always_inline void learn_sack(struct target_options *learnt, const stru
 				       const struct segment *syn_ack, const struct settings *settings)
 {
 	/*
-	 * If our SYN requested SACK, the SYN-ACK tells us directly whether the target supports it.
-	 *
-	 * While SACK is switched off, our SYNs do not request it, so watch window scaling instead. A Linux target that
-	 * is using SYN cookies declines both options together.
+	 * Once Weir has stopped offering SACK, it cannot see whether the target still refuses SACK. Window scaling then
+	 * serves as an indicator, because a Linux target with SYN cookies refuses both options.
 	 */
 	bool declines_scale = cookie_scale(hello->cookie) != NO_SCALE && syn_ack->scale == NO_SCALE;
 

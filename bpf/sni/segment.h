@@ -135,8 +135,8 @@ __noinline bool buffer_resize(hook_context *context, __u32 transport, __u32 leng
 
 	/*
 	 * The steps are:
-	 * 1. Remove the old headers. As a side effect, the kernel cancels checksum offload, which would corrupt Weir's
-	 *    own checksum.
+	 * 1. Remove the old headers. As a side effect, the kernel cancels checksum offload. A pending offload would
+	 *    corrupt Weir's own checksum.
 	 * 2. Add the removed space back. Older kernels need this for step 3.
 	 * 3. Resize the packet.
 	 */

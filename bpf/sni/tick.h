@@ -54,8 +54,8 @@ __noinline int hello_wake(hook_context *context, __u32 set, __u32 way)
 	if (hello->wakeups && !is_due(hello->woken + settings->hz))
 		return 0;
 	/*
-	 * Abandon the connection if WAKEUP_TRIES injected packets have all failed to reach its timeout handler. Its
-	 * listener or interface has probably been removed.
+	 * Abandon the connection after several wakeups without effect. Its listener or interface has probably been
+	 * removed.
 	 */
 	if (hello->wakeups++ == WAKEUP_TRIES)
 		return hello_end(hello, HELLO_ABANDONED);

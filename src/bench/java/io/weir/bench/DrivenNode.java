@@ -141,9 +141,8 @@ final class DrivenNode implements AutoCloseable {
                 }
                 send(frameForFlow(Frame.toVip(addresses, Frame.ACK, 2, 1001), addresses, flow), clientIfindex);
             }
-            // The packet generator always writes a client address and port into a frame, at the two offsets given here.
-            // This reply already has the right destination, so point both offsets at the source MAC, which is safe to
-            // overwrite: the address goes to bytes 6-9, and the port to bytes 10-11.
+            // The packet generator overwrites a client address and port in every frame, but this reply must keep its
+            // own. So give the generator harmless offsets, inside the source MAC.
             return fromTarget(
                     new Frame(replyTo(forwarded, Frame.fromTarget(addresses, Frame.ACK, 1001, 2), addresses), 6, 10));
         });

@@ -13,10 +13,7 @@ final class Reloads implements Part {
     private static final int CHANGES = 2 * LargeConfig.PROXIES;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /**
-     * The goal for a reload, per changed weight. It is a multiple of the machine's memory latency, so that it scales
-     * with the machine. With a latency of 100 ns, the goal is 0.31 ms.
-     */
+    /** A reload may take as long as this many memory accesses per changed weight (0.31 ms at 100 ns each). */
     private static final int ACCESSES_PER_WEIGHT = 3_100;
 
     private int seed;

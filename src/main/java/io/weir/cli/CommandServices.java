@@ -87,7 +87,7 @@ public interface CommandServices {
     /**
      * Returns the errors that a running node would report if it reloaded this file.
      *
-     * @param isReplacement true to find the node by the file's {@code :pin-path}, instead of by the file's name
+     * @param isReplacement true to also search for the node by the file's {@code :pin-path}
      */
     List<String> reloadErrors(Path file, boolean isReplacement);
 

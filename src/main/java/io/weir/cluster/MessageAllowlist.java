@@ -140,8 +140,8 @@ final class MessageAllowlist {
     }
 
     /**
-     * Whether every int in the serialized form of {@code type} is a collection size. If so, the decoder can reject
-     * forged sizes: any int that exceeds the number of bytes left in the message.
+     * Whether {@code type} uses ints only for collection sizes. If so, the decoder can check each int against the
+     * message's length.
      */
     static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;

@@ -61,10 +61,7 @@ final class SourceNat {
     private boolean isRouting;
     private boolean hasPorts;
 
-    /**
-     * Whether any listener translates between IPv4 and IPv6. A target on this host normally sees the client's address
-     * and needs no NAT source address. Translation replaces the client's address, so such a target then needs one.
-     */
+    /** Whether any listener translates between IPv4 and IPv6. If so, even local targets need a NAT source address. */
     private boolean crossesFamilies;
 
     SourceNat(BpfObjects objects, ConfigTables tables, Sizes sizes, HostRecord record) {

@@ -13,8 +13,8 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * The retry timer for flows that both this node and its peer claim to own. The conflict can end once one node has
-     * seen no traffic on the flow for 2 s, so the first retry waits slightly longer than that.
+     * The timer for retrying an ownership conflict with the peer. A node gives up a flow only after 2 s without
+     * traffic, so the first retry waits slightly longer than that.
      */
     private final Backoff conflicts = new Backoff(Duration.ofMillis(2_500));
 

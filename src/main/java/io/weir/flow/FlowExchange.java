@@ -151,8 +151,8 @@ final class FlowExchange {
 
     /** Sends TCP keepalives after a peer reconnects, to find connections that closed while it was disconnected. */
     private void probeAfterReconnect() {
-        // Wait until the peer has a copy of all our flows. A target's answer to our keepalive may be routed through the
-        // peer. Without the flow, the peer would forward it untranslated, and the client would send an RST.
+        // Wait until the peer has all our flows, because it may have to translate the answers to our keepalives. An
+        // untranslated answer would provoke an RST.
         if (reconnecting.removeIf(peer ->
                 owners.outgoing(peer).filter(OutgoingStream::isSyncAcknowledged).isPresent())) {
             own.probeIdle();

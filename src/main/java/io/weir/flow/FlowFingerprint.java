@@ -34,8 +34,8 @@ final class FlowFingerprint {
         long withClient = add(mix(secret + protocolAndPorts), flow.client().address());
         long identity = add(withClient, flow.vip().address()) & ~DETAIL_MASK;
         Endpoint target = flow.target();
-        // Seed the target's hash with the flow's addresses and ports. Nodes compare only the XOR of many fingerprints,
-        // and without this seed the XOR would not change if two flows swapped targets.
+        // Hash the target together with the flow's identity. Otherwise two flows could swap targets without changing
+        // the checksum of the table, which is an XOR of all fingerprints.
         long details = mix(add(secret ^ identity, target.address()) + target.port() + splice(flow) + mode(flow))
                 & DETAIL_MASK
                 & ~1;
@@ -46,8 +46,7 @@ final class FlowFingerprint {
     /** Packs an SNI-routed flow's TCP sequence offset and window scales into a long for hashing. */
     private static long splice(FlowRecord flow) {
         Flow.Splice splice = flow.splice().orElse(null);
-        // Return 0 for a flow without SNI routing, which keeps its hash compatible with older Weir versions. The caller
-        // adds the target's port, so leave the result's low 16 bits free.
+        // Other flows must give 0, for compatibility with older versions. The low 16 bits are reserved for the port.
         return splice == null ? 0 : (long) splice.offset() << 24 | (long) splice.scales() << 16;
     }
 

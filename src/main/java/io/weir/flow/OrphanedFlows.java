@@ -10,8 +10,8 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Takes over the flows of a peer that has died or left. The live nodes divide the flows among themselves. They may
- * disagree about who is alive, so this node later takes any flows that remain.
+ * Takes over the flows of a peer that has died or left. Each live node takes a share. Some flows can stay unclaimed if
+ * the nodes disagree about who is alive, so this node later takes those too.
  */
 final class OrphanedFlows {
 
@@ -23,10 +23,7 @@ final class OrphanedFlows {
     private final FlowOwners owners;
     private final Map<NodeId, AbsentPeer> absentPeers = new TreeMap<>();
 
-    /**
-     * Tracks the takeover of an absent peer's flows. First the flows are divided among the live nodes. Later, this node
-     * tries to take over all flows that are left. The next step is due at {@code dueAt}.
-     */
+    /** The progress of taking over one absent peer's flows. The next step is due at {@code dueAt}. */
     private record AbsentPeer(boolean isDivided, int triesLeft, long dueAt) {}
 
     OrphanedFlows(NodeId self, Replicas replicas, FlowOwners owners) {

@@ -164,8 +164,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Asks this peer to resend a flow, if the peer has reported it. Two peers can report the same flow, but the table
-     * holds only one copy. If the other peer removes that copy, this call restores it.
+     * Asks the peer to resend a flow that it has reported. This restores the replica if a second peer, which reported
+     * the same flow, has removed it.
      */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
@@ -268,8 +268,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Applies a flow's FIN or RST flags before the flow is removed. This is needed if one batch reports both the flags
-     * and the removal, because only a flow's last change in a batch is normally processed.
+     * Applies the FIN or RST flags from a flow's previous change in this batch. They would otherwise be lost, because
+     * {@link #apply} keeps only each flow's last change.
      */
     private void applySkippedCloseFlags(
             List<Change> changes, long[] fingerprints, int index, long delayMillis, long now) {

@@ -38,8 +38,8 @@ public final class NativeFunction {
     private static final int MAX_ARGS = 7;
 
     /**
-     * Calls any native function. Every argument is declared as a pointer, and integers are cast to pointers. Declaring
-     * longs instead would let Java free a pointer argument's memory during the call.
+     * Calls any native function. Integers are passed as pointers, rather than the reverse, because Java keeps a memory
+     * segment alive only if it is passed as a pointer.
      */
     private static final MethodHandle CALL = LINKER.downcallHandle(
             FunctionDescriptor.of(JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS),

@@ -77,8 +77,7 @@ public record Imbalance(List<Load> loads, int reconnecting) {
         int[] weights = new int[surplus.length];
         for (int i = 0; i < weights.length; i++) {
             if (surplus[i] < 0) {
-                // The more connections a target lacks, the more new ones it should get. The least-connections algorithm
-                // does that by itself; other algorithms need the shortfall as the weight.
+                // Weight each target by how far it is below its fair share. Least-connections needs no such help.
                 weights[i] = isLeastConnections ? loads.get(i).weight() : -surplus[i];
             }
         }

@@ -61,8 +61,8 @@ public final class RoundRobinTable {
     }
 
     /**
-     * Gives each target a phase between 0 and 1, to spread targets of equal weight over the cycle. For example, the
-     * weights A=3, B=1, C=1, D=1 give the order ABACAD instead of AABCDA.
+     * Gives each target a start offset between 0 and 1, so that targets of equal weight are spread evenly over the
+     * cycle. Without offsets, they would all be picked one after another.
      */
     private static double[] phases(int[] weights) {
         double[] phases = new double[weights.length];

@@ -73,8 +73,8 @@ public sealed interface SharedFact {
     record Circuit(long epoch, boolean open, boolean held, String reason, HybridTime at) implements SharedFact {
 
         /**
-         * Orders the peers' reports from oldest to newest. Each epoch begins with a closed circuit, which may open
-         * later. So within an epoch, "open" sorts after "closed".
+         * Orders the peers' reports from oldest to newest. The epoch increases whenever the circuit closes. Within one
+         * epoch, "closed" therefore comes before "open".
          */
         private static final Comparator<Circuit> ORDER = Comparator.comparingLong(Circuit::epoch)
                 .thenComparing(Circuit::open)

@@ -124,8 +124,8 @@ public final class Weights {
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);
-            // If no target is available, fall back to the configured weights. Do so even if one target's circuit
-            // breaker is half-open, because a recovering target should not get all the traffic.
+            // If no target is available, fall back to the configured weights. A target with a half-open circuit breaker
+            // counts as unavailable here, so that it is not flooded while it recovers.
             exact[i] = anyAvailable ? share(candidate) : lastResortShare(candidate, rejects);
             if (!candidate.isSpare()) {
                 configured.accept(candidate.weightPerAddress());

@@ -102,8 +102,8 @@ public final class NameWatch implements AutoCloseable {
 
     /** Estimates the heap use of a host name's addresses, in bytes. */
     private long heapUse(NameStatus name) {
-        // Weir also remembers addresses that recently disappeared from DNS ("former"), in case they return. They have
-        // no health checks or metrics, so count each as a quarter of an address.
+        // Recently removed addresses are remembered too. They have no health checks or metrics, so they need about a
+        // quarter of the memory.
         return budget.need(name.host(), name.addresses().size() + name.former().size() / 4);
     }
 

@@ -54,8 +54,7 @@ class ControlPartTest {
 
     @Test
     void a_benchmark_allows_a_10_times_larger_workload_to_take_12_times_as_long() throws Exception {
-        // Workloads of size 1, 16 and 160 take 1, 2 and 26 seconds. Only the sizes 16 and 160 differ by a factor of 10,
-        // so only their times are compared. The time grows 13-fold, and the limit is 12-fold.
+        // Only workloads that differ by a factor of 10 are compared, here 16 and 160. Their times are 2 s and 26 s.
         List<Row> rows = run(Optional.empty(), List.of(1, 16, 160), 1, 2, 26);
 
         assertThat(rows)

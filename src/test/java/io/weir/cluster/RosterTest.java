@@ -65,7 +65,7 @@ class RosterTest {
     }
 
     @Test
-    void a_known_member_is_not_dialed_through_a_vip() {
+    void a_link_to_a_known_member_through_a_vip_is_declined() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.checkDialed(vip, LB2, ADDRESS)).isEqualTo(DialResult.WANTED);
         peers.added(LB2, BOOT_ID, ADDRESS, 0);

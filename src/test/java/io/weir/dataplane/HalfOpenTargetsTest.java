@@ -122,11 +122,11 @@ class HalfOpenTargetsTest {
     }
 
     private void assertSlowScansAreThrottled() {
-        // A scan that takes 2 s is followed by a pause of 20 s. The test calls count() four times:
-        // 1. At 0 s, it scans and finds no flow.
-        // 2. At 2 s, it returns the cached result, 0.
-        // 3. At 21 s, the cache has expired, but the pause has not. It falls back to the target's total, 1.
-        // 4. At 22 s, it scans again, and returns 0.
+        // A slow scan (2 s) blocks further scans until 22 s. The four calls of count() return:
+        // 1. at 0 s, the result of a scan (0)
+        // 2. at 2 s, the cached result (0)
+        // 3. at 21 s, an estimate (1), because the cache has expired
+        // 4. at 22 s, the result of a new scan (0)
         Iterator<Long> seconds = List.of(0L, 0L, 2L, 2L, 21L, 22L, 24L).iterator();
         HalfOpenTargets slow = halfOpenTargets(() -> 0, () -> seconds.next() * 1_000_000_000L);
         assertThat(LongStream.generate(() -> slow.count(4, 7)).limit(4)).containsExactly(0L, 0L, 1L, 0L);

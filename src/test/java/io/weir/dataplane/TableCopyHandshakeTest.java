@@ -82,8 +82,7 @@ class TableCopyHandshakeTest extends TakeoverFixture {
             } else if (step == Step.EXPIRY) {
                 // This data is dropped, because its flow has not reached the new flow table yet.
                 client.socket().getOutputStream().write(DATA);
-                // The target sends a FIN. If the FIN reached the client with an ACK for the dropped data, the client
-                // would never retransmit that data.
+                // The target's FIN must not acknowledge the dropped data, or the client would never retransmit it.
                 accepted.shutdownOutput();
             }
         } catch (Exception e) {

@@ -112,8 +112,8 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * This test counts flow events, so it needs an empty event buffer. Only the case {@code Change.ABI} creates a new
-     * buffer. That case must run first, to discard the events of the previous test.
+     * The case {@code Change.ABI} must run first, because it creates a new event buffer. This test would otherwise
+     * count the previous test's events.
      */
     @ParameterizedTest(name = "another {0}")
     @EnumSource(Change.class)
@@ -154,8 +154,8 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * Closes two connections during a migration, and waits for their flows to time out. Does so twice: before the new
-     * BPF programs replace the old ones (step COPIED), and afterwards (step EXPIRY).
+     * Closes two connections, and waits for their flows to time out. Acts only at the migration steps before and after
+     * the switch to the new BPF programs.
      */
     private void closeFlowsAfter(Step step, Path oldMaps) {
         if (step != Step.COPIED && step != Step.EXPIRY) {

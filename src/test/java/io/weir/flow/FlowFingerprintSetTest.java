@@ -227,13 +227,12 @@ class FlowFingerprintSetTest {
                 .filter(flow -> FlowFingerprint.bucket(FlowFingerprint.of(flow, SECRET)) == 7)
                 .limit(128)
                 .toList();
-        // A digest XORs the fingerprints of its flows. If a set of fingerprints XORs to zero, its two halves therefore
-        // have equal digests. Gaussian elimination finds such a set.
+        // Use Gaussian elimination to find fingerprints that XOR to zero. The two halves of such a set have the same
+        // XOR, and thus the same digest.
         long[] sums = new long[Long.SIZE];
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
-            // Use bit 0 as a parity bit, so that only a subset of even size can XOR to zero. The caller needs an even
-            // size to split the subset in half.
+            // Setting bit 0 in every value forces the solution to have an even number of flows.
             long sum = FlowFingerprint.of(bucket.get(i), SECRET) | 1;
             BitSet subset = new BitSet();
             subset.set(i);

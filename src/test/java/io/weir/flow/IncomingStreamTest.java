@@ -83,8 +83,7 @@ class IncomingStreamTest {
         stream.compareNow();
         assertThat(stream.isInSync()).isTrue();
         assertThat(replies).isEmpty();
-        // The peer turns replication on, and this node misses the start of its stream. That alone must not mark the
-        // peer as out of sync.
+        // The peer turns replication on, but its first frames are lost. Its status stays unchanged for now.
         receive(new FlowFrame.Changes(nextHeader(), List.of()));
         assertThat(stream.isInSync()).isTrue();
         // To recover the lost frames, this node asks the peer to start again.

@@ -130,9 +130,8 @@ abstract class BgpNodeFailureCases extends BgpFixture {
     }
 
     /**
-     * Drains one server, so that the test notices lost flow table entries. Normally such a loss is invisible, because
-     * hashing sends the connection to the same server again. A drained server is not chosen again, so its connections
-     * break.
+     * Drains one server, so that its connections survive only if their flows are replicated. Without the drain, hashing
+     * alone would find the right server after a failover.
      */
     private static void drain(RoutedCluster cluster, Place node) {
         Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")

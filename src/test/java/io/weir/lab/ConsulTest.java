@@ -32,10 +32,7 @@ class ConsulTest {
      */
     private static final int INSTANCES = 120;
 
-    /**
-     * The number of round robin cycles to measure. One cycle could miss an extra instance. If Weir should use only A
-     * and B but also uses C, the first two connections could still go to A and B.
-     */
+    /** The number of round robin cycles to measure. A second cycle reveals any unexpected extra target. */
     private static final int CYCLES = 2;
 
     private static final String SERVER = "10.80.1.2";

@@ -155,8 +155,7 @@ class DoctorSourceAddressTest {
     @Test
     void doctor_ignores_a_missing_or_corrupt_file_of_routed_source_addresses() throws IOException {
         reject("ip saddr " + SOURCE);
-        // Give :address-hook only to "weir doctor", to make it read the file of routed addresses. A running node with
-        // that setting would write the file too, and destroy this test's data.
+        // Enable :address-hook for the doctor but not for the node, so that the node does not overwrite our test file.
         String proxy = proxy("web", ":port 80", SOURCE);
         configure(proxy, "");
         desired = ConfigFile.parse(

@@ -40,8 +40,8 @@ class LocalClientsTest {
     private static DetachCheck detachCheck;
 
     /**
-     * The source port for the next UDP client. Each client needs a fresh port, because Weir refuses a second flow from
-     * the same client port to the same target. Using another listener does not help.
+     * The source port for the next UDP client. Each client needs a fresh port, so that its flow does not conflict with
+     * an earlier flow to the same target.
      */
     private static int nextUdpPort = 40_000;
 

@@ -217,8 +217,7 @@ final class MockServer implements AutoCloseable {
     /**
      * Builds one reply for each "expect" step of a health check.
      *
-     * <p>Steps that only send data are skipped. One read() may return the data of two steps, so the server could hang
-     * if it called read() for every step.
+     * <p>Steps that only send data get no read() of their own, because TCP may merge their data with the next step's.
      */
     private static Stream<Reply> stepReplies(HealthCheck check) {
         return check.options().steps().stream()

@@ -33,8 +33,8 @@ class PairStateTest {
     private static final int MAX_CONNECTIONS = 6;
 
     /**
-     * A dummy target that no test connects to. It has its own port, so that its entry in the BPF port map cannot mask a
-     * missing entry for a real server.
+     * A dummy target that no test connects to. It has a unique port, so that it cannot hide a failure to register a
+     * real server's port.
      */
     private static final String PLACEHOLDER_TARGET = "192.0.2.99:7099";
 

@@ -128,8 +128,8 @@ class RevisionsTest {
                                         ":port 80", ":port 80 :addresses [\"192.0.2.1\" \"192.0.2.2\" \"192.0.2.81\"]"),
                         ""))
                 .contains("active on 2 nodes");
-        // The script "weir-vips" assigns the configured VIPs to the VRRP master. Its last argument is an address that
-        // only the master has, so the test changes the host's role by adding or deleting that address.
+        // The script "weir-vips" treats this host as the VRRP master if the host has 192.0.2.80. So the test changes
+        // the host's role by adding or deleting that address.
         String syncVipsCommand = "bash " + Path.of("cluster-config/weir-vips").toAbsolutePath() + " " + lab.pins("lb2")
                 + " 192.0.2.80; ip -brief address";
         try {

@@ -89,7 +89,10 @@ final class Weir {
         Await.until("the cached next hops are discarded", () -> setting("generation") != before);
     }
 
-    /** Reads the counter of the trace's rate limiter, which counts packets per second. */
+    /**
+     * Reads the counter of the trace's rate limiter, which counts packets per second. The counter keeps its last value
+     * after a trace ends.
+     */
     long packetsTracedInLastSecond() {
         return mapField("budgets", DiagnosisAbi.BUDGET_TRACE, "used");
     }

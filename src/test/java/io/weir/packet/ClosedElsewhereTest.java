@@ -113,10 +113,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
         });
     }
 
-    /**
-     * The client's FIN or RST reaches this node before the replica of the peer's flow does. The peer may never learn of
-     * the close, so this node takes the flow over, and sends keepalive probes to check whether it has ended.
-     */
+    /** The peer has not seen the client's FIN or RST, so its replica wrongly shows the connection as open. */
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_replica_that_arrives_after_the_client_has_closed_is_checked_with_keepalives(Family family) {

@@ -237,8 +237,8 @@ class ExpiryTest extends PacketNamespaceTest {
                 pauseExpiry(script, 0);
                 awaitFullScan(script);
             }
-            // Check that the connection's age has not overflowed. An RST counts as a target failure only on a new
-            // connection, so this RST must not be counted.
+            // If the connection's age had overflowed, Weir would take it for new, and count this RST as a target
+            // failure.
             script.sendReply(script.tcp(TARGET, CLIENT, RST));
         });
     }

@@ -179,8 +179,8 @@ final class FullNatRows {
                             SnatConnection.defaults(script).withClient(TARGET).fromPort(40_000);
                     selfConnection.sendSyn();
                     Packet synAck = selfConnection.reply(script.synAck(TARGET, TARGET));
-                    // The test helper sent() counts every packet addressed to a target as a request. Here the client is
-                    // itself a target, so correct the expected counters by hand.
+                    // sent() miscounts this reply as a request, because the client is also a target. Correct the
+                    // counts.
                     int bytes = synAck.ipBytes().length;
                     script.fromTarget(synAck)
                             .counting(TARGET, Count.PACKETS_FORWARD, -1)

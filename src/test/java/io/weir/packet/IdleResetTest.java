@@ -56,8 +56,8 @@ class IdleResetTest extends PacketNamespaceTest {
             script.setPooling(resetOnIdle(TIMEOUT_SECONDS));
             script.handshake();
             script.advanceTime(0.9);
-            // Weir updates a flow's last-seen time at most once a second, so it does not record this packet. The
-            // connection must still get its full idle timeout, counted from this packet.
+            // This packet comes too soon to update the flow's timestamp, which has a resolution of one second. That
+            // rounding must not shorten the idle timeout.
             script.sendRequest(script.tcp(CLIENT, VIP, ACK));
             expireAfter(script, TIMEOUT_SECONDS - 0.1);
             assertThat(isReset(script, CLIENT, VIP)).isFalse();

@@ -131,7 +131,7 @@ final class LateReplicaRows {
      * Enables replication. When a packet of an unknown connection arrives, the data path then waits for a peer to
      * replicate that connection. The map "failure_marks" tracks the waiting connections.
      *
-     * @param ageSeconds 0 to start with that map full of fresh entries, or 2 to start with all its entries expired
+     * @param ageSeconds the age of the dummy entries that fill this map. With 0 the map is full, and with 2 it has room
      */
     private static void enableReplication(PacketScript script, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(script.path().objects().map(MapShape.SETTINGS))) {

@@ -192,8 +192,7 @@ final class PerDatagramFeatureRows {
                             .frame();
                     for (int i = 0; i < 4; i++) {
                         script.fromClient(datagram).sentTo(LOW_MTU_TARGET, datagram, first);
-                        // Cover both the fast path and the slow path. A flow needs the slow path once every 0.25 s to
-                        // refresh its timestamp, so a slightly shorter pause makes the two paths alternate.
+                        // Every 0.25 s, a datagram takes the slow path. Pauses of 0.2 s therefore exercise both paths.
                         script.advanceTime(0.2);
                     }
                 }),

@@ -80,10 +80,7 @@ abstract class ReplicaTakeoverCases extends ReplicasFixture {
         });
     }
 
-    /**
-     * Before a node gives a flow up, it stores a replica of the peer's flow, so that a packet always finds one of the
-     * two. A full table has no room for that replica.
-     */
+    /** A handover briefly needs a second slot, because the replica is stored before the local flow is removed. */
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_full_flow_table_prevents_the_handover_of_a_flow_to_a_peer(Family family) {

@@ -256,8 +256,7 @@ class SourcePortModelTest extends PacketNamespaceTest {
 
         /** Lets 0.3 s pass, after which JUST_CLOSED connections count as CLOSED. */
         void advanceClock() {
-            // This model does not cover connections that have been closed for more than a second. So advance the clock
-            // only if no connection is CLOSED yet.
+            // Stop the clock while any connection is CLOSED, because the model does not cover longer idle times.
             if (portOwners.values().stream().noneMatch(owner -> owner.stage == Stage.CLOSED)) {
                 path.tables().age(0.3);
                 portOwners.values().stream()

@@ -89,9 +89,8 @@ class CircuitLoopTest {
 
         assertThat(simulation.closings).isZero();
         long trials = 600 / 30;
-        // Each half-open period may admit 8 connections:
-        // - 3 trial connections.
-        // - 5 more in the second before the breaker reopens. That is 25% of the 20 connections per second.
+        // Each half-open period admits 3 trial connections. It also admits a quarter of the normal rate (20 per second)
+        // for one second, until the breaker reopens.
         assertThat(simulation.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 

@@ -50,8 +50,8 @@ final class Schedule {
     }
 
     /**
-     * Takes a non-lab test class from the back of the queue. One worker JVM uses this method, because lab tests in
-     * every JVM would overload a small machine.
+     * Takes a test class that needs no lab network from the back of the queue. One worker JVM runs only such tests, to
+     * limit the load on a small machine.
      */
     synchronized Optional<Class<?>> takeFromBack() {
         return Optional.ofNullable(queue.peekLast())

@@ -25,11 +25,8 @@ class PersistenceSimulationTest {
     private static final int CLIENTS = 5;
 
     /**
-     * The minimum time between two updates of a client's persistence entry. It is longer than any network delay, to
-     * keep the updates in order.
-     *
-     * <p>The order matters because an update has no absolute timestamp. If an old update arrived late, the receiver
-     * could mistake it for the newest.
+     * The minimum time between two updates of a client's persistence entry. It exceeds any network delay, because the
+     * protocol cannot detect updates that arrive out of order.
      */
     private static final int UPDATE_GAP_MS = 4_000;
 

@@ -272,8 +272,8 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
                                         route,
                                         server,
                                         service.targetFamilies().getFirst()))
-                                // One target file lists all of the route's servers, so write it only once. Attach it to
-                                // a server that the test never removes.
+                                // All servers of a route share one target file. Emit the file once, for a server that
+                                // the test never removes.
                                 .filter(_ -> server == (route == Route.BY_SOURCE ? 2 : 0))
                         : service.targetFamilies().stream()
                                 .map(family -> target(service, proxy, route, server, family)))

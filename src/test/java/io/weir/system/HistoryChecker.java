@@ -189,8 +189,8 @@ record HistoryChecker(History history) {
 
     private static boolean isPersistent(Connection connection) {
         Service service = connection.plan.service();
-        // The test does not pre-populate the sticky table for the access list clients. Their first connections can
-        // therefore race, and reach different servers.
+        // Skip the clients of the access list tests. They start without a sticky table entry, so their first
+        // connections can reach different servers.
         if (Address.LISTED_CLIENTS.contains(connection.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }

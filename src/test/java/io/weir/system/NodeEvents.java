@@ -146,8 +146,7 @@ record NodeEvents(Site site, History history) {
             Node secondMaster = vrrp.backup();
             vrrp.claimAddresses(secondMaster);
             history.log(secondMaster + " takes the VIPs too");
-            // Check that clients and servers keep using the same master, even if some of them send a new ARP request.
-            // Only secondMaster should answer such a request, because it announced the VIPs last.
+            // Force new ARP requests. Only secondMaster should answer them, because it announced the VIPs last.
             site.network
                     // The seed decides whether the servers or the clients send the ARP requests.
                     .neighbours(site.scenario.seed() % 2 == 0)

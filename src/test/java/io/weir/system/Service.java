@@ -157,8 +157,7 @@ record Service(int number, Set<Feature> features) {
 
     /** Whether the service's configuration lists its NAT source addresses explicitly. */
     boolean listsSourceAddresses() {
-        // With IPv4/IPv6 translation, the default source address can be the node's own address, which does not fail
-        // over. Those setups need an explicit floating address, so that their connections survive.
+        // Some IPv4/IPv6 setups need explicit source addresses too, because their default source does not fail over.
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());
     }
 

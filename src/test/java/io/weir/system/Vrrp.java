@@ -93,8 +93,8 @@ final class Vrrp implements Steering {
         Await.until(
                 host.role() + " has received the announcements of " + announcer,
                 () -> neighbourEntries(host).allMatch(entry -> links.contains(entry.group("mac"))));
-        // Delete the entries one by one, because "ip neighbour flush" can trigger a duplicate ARP request. During a
-        // split brain, both masters may answer the duplicate, and the host could learn the wrong MAC.
+        // Avoid "ip neighbour flush", which can make the host send two ARP requests. Weir would take the second for a
+        // retry, and both masters would answer it.
         host.ip(neighbourEntries(host)
                 .map(entry -> "neighbour delete " + entry.group("address") + " dev " + entry.group("device"))
                 .toArray(String[]::new));

@@ -104,8 +104,7 @@ final class MonotonicCounts<K, S> {
         }
         keysUpdatedInScrape += counters.lastScrape == currentScrape ? 0 : 1;
         counters.lastScrape = currentScrape;
-        // Never clear this flag. After the target is removed, endScrape() uses the flag to choose between the limits
-        // MAX_REMOVED and MAX_REMOVED_DISCOVERED.
+        // Remember if the target was ever configured, because discovered targets have a separate retention limit.
         counters.wasConfigured |= isConfigured;
         return counters.update(rows);
     }

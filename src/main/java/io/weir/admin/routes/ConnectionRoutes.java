@@ -43,8 +43,8 @@ public record ConnectionRoutes(ManagedNode node) {
     private static final int DEFAULT_LIMIT = 100;
 
     /**
-     * A cursor that sorts before every connection. Using it for the first page speeds up the later pages, because only
-     * a query with a cursor caches its scan of the flow table.
+     * A cursor that sorts before every connection. The first page uses it to start a paged listing, which caches its
+     * scan of the flow table.
      */
     private static final Cursor START = Cursor.parse("0.0.0.0:0,0.0.0.0:0,tcp");
 

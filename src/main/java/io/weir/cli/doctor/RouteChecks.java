@@ -126,8 +126,8 @@ record RouteChecks(
     }
 
     /**
-     * Whether the backend's reply arrived where Weir can translate it: on the interface that leads to the backend, or
-     * on an interface where the proxy has no listener.
+     * Whether the backend's reply took an acceptable path: it arrived on the backend's interface, or at least not on a
+     * client-facing one.
      */
     private static boolean hasReturned(ProbeSet set, Set<String> arrivedOn) {
         var listening = set.backend().proxy().listen().interfaces();

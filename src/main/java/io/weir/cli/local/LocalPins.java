@@ -69,8 +69,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.of(() -> {
-            // If the node is running and holds VIPs, report the VIPs first. PinLock.acquire() would advise stopping the
-            // node, which is unsafe until the VIPs have moved.
+            // Check the VIPs before the lock, so that the operator is told to move them before stopping the node.
             if (!force && PinLock.holderPid(pinPath).isPresent()) {
                 requireNoVips();
             }

@@ -110,8 +110,8 @@ public final class SetupFiles {
     /**
      * Records that Weir replaces another load balancer.
      *
-     * @param fixedAddresses this host's static addresses. Setup warns if a proxy listens on one of them, because a
-     *     static address cannot fail over to the peer
+     * @param fixedAddresses this host's static addresses. Setup warns if a proxy uses one of them, because both nodes
+     *     would have that address after a failover
      */
     SetupFiles replacing(Dialect replaced, List<IpAddress> fixedAddresses) {
         this.replacedProgram = Optional.of(replaced.program());

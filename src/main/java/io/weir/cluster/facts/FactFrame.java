@@ -60,8 +60,8 @@ sealed interface FactFrame {
     /**
      * The last message of the response to a {@link Digest}.
      *
-     * @param checksHash the hash of the requester's health check settings, copied from the request. If those settings
-     *     have changed since, the requester synchronizes again
+     * @param checksHash echoed from the request, so that the requester notices if its health check settings have
+     *     changed in the meantime
      */
     record Done(long checksHash) implements FactFrame {}
 

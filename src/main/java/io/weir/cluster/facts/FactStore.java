@@ -137,8 +137,8 @@ final class FactStore {
     }
 
     /**
-     * Returns the keys of entries that will soon expire, because this node has not configured their targets. To keep
-     * such an entry, a peer must confirm that the target is still configured elsewhere.
+     * Returns the keys of entries about targets that this node does not have. Such an entry expires soon, unless a peer
+     * confirms that the target still exists.
      */
     List<FactKey> unconfirmed(long now) {
         return entries.values().stream()

@@ -87,8 +87,8 @@ final class LocalDecisions {
     /**
      * Stores a health check result, and returns whether to send it to the peers.
      *
-     * <p>To overrule a live peer's failure report, this node must see the target fail and then recover. Passing checks
-     * alone are not enough, because the target may be failing only for that peer.
+     * <p>If a live peer reports a failure, a passing check is sent only if this node saw the failure too. The target
+     * may be failing for that peer alone.
      *
      * @param failure the cluster's current failure report for the target, or null
      */
@@ -171,10 +171,7 @@ final class LocalDecisions {
         return discarded;
     }
 
-    /**
-     * Returns the failed checks that this node must report in order to correct its peers. A peer can report a target as
-     * healthy without verifying it, for example after the peer has stopped checking that target.
-     */
+    /** Returns this node's failed checks for targets that a peer assumes to be healthy without checking them. */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

@@ -93,8 +93,8 @@ public record History(Map<String, Header> byId) {
         Set<String> settled = byId.values().stream()
                 .flatMap(header -> header.discards().stream())
                 .collect(Collectors.toSet());
-        // Collect the initial configurations that the operator has already discarded. Match them by text, because a
-        // reinstalled node submits the same configuration again under a new id.
+        // Identify discarded initial revisions by their content, because a reinstalled node resubmits its initial
+        // revision under a new id.
         Set<String> settledFirstTexts = byId.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::baseHash)
@@ -130,8 +130,7 @@ public record History(Map<String, Header> byId) {
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // Once old revisions have been pruned, revision numbers alone can mislead. So also compare the creation times,
-        // because an ancestor cannot be newer than its descendant.
+        // With a pruned history, also compare creation times: an ancestor cannot be newer than its descendant.
         boolean isNewerChange = chain.size() >= retention(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().timeMs() > oldest.origin().timeMs();

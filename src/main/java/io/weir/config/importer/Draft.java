@@ -77,8 +77,8 @@ final class Draft {
     }
 
     /**
-     * Returns the wildcard addresses that use this listener's port: 0.0.0.0, :: or both. The caller groups listeners by
-     * this result, so that IPv4-only ports and dual-stack ports get separate proxies.
+     * For a wildcard listener, returns the address families of its port: 0.0.0.0, :: or both. This keeps IPv4-only
+     * ports and dual-stack ports in separate proxies.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         if (!listener.isWildcard()) {

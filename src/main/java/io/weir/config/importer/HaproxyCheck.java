@@ -118,8 +118,8 @@ final class HaproxyCheck {
                 .map(rule -> rule.words.contains("send-proxy") || (serverSends && rule.words.contains("default")))
                 .orElse(serverSends);
         boolean mayUseServedPort = !keys.containsKey("port") || server.port == 0;
-        // Set :proxy-protocol explicitly if Weir's default could differ from HAProxy's behavior. By default, Weir's
-        // health checks use the same setting as client traffic to the checked port.
+        // By default, Weir's health checks send a PROXY header if client traffic to that port does. Set :proxy-protocol
+        // explicitly wherever HAProxy could behave differently.
         if (sends ? !hasHeader || keys.containsKey("port") : hasHeader && mayUseServedPort) {
             keys.put("proxy-protocol", String.valueOf(sends));
         }

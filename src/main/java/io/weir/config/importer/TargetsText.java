@@ -39,8 +39,8 @@ final class TargetsText {
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
         checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
-        // Targets inherit the common health check settings, but must not inherit keys such as :send from a different
-        // kind of check. So if the checks differ, share only the timing, and let each target state its own :type.
+        // If the targets use different kinds of checks, share only the timing. Otherwise a target could inherit a key,
+        // such as :send, that does not fit its own check.
         boolean differInContent = Stream.of("command", "send", "expect", "steps")
                 .anyMatch(key -> !common.containsKey(key) && checks.stream().anyMatch(check -> check.containsKey(key)));
         if (!common.containsKey("type") || differInContent) {

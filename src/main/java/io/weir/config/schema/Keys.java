@@ -117,8 +117,7 @@ public final class Keys<R> {
 
     /** Whether the caller can skip reading this key because it is absent. */
     public boolean skipIfMissing(String name) {
-        // declaredBy() discovers the supported keys by running the parser with a collector, which records each key that
-        // is read. Skip nothing during that run, or the list of keys would be incomplete.
+        // Never skip a key while declaredBy() is collecting the list of all supported keys.
         if (collector != null || has(name)) {
             return false;
         }

@@ -43,8 +43,7 @@ record KeepalivedDraft(SetupRequest request, InterfacePlacement layout, Network 
         String command = Stream.concat(vips.stream(), gateways.stream())
                 .map(entry -> entry.address().toString())
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash -c '/usr/libexec/keepalived/weir-vips ", "'\""));
-        // keepalived must track weir_ready, to give up the VIPs if Weir fails. A setup with gateway addresses does that
-        // in its vrrp_sync_group. Other setups have no such group, so track the script in the VRRP instance.
+        // With gateway addresses, the vrrp_sync_group tracks weir_ready. Without them, the VRRP instance must do so.
         String tracked = (gateways.isEmpty() ? "        weir_ready\n" : "") + (isShared ? "        weir_vips\n" : "");
         String notify = Stream.of("master", "backup", "fault", "stop")
                 .map(state -> "    notify_" + state + " " + command + "\n")

@@ -107,7 +107,7 @@ public final class Setup {
      * Returns the addresses that Weir's systemd service must assign at startup, as {@code ADDRESS/BITS dev INTERFACE}.
      * Omits addresses that another program has assigned.
      *
-     * @param added the service's current list, which identifies the addresses that Weir itself has assigned
+     * @param added the addresses that the service has assigned so far; they stay in the result if still needed
      */
     public List<String> addressesToAdd(List<String> added) {
         return staticAddresses()

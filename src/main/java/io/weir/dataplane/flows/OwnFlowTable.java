@@ -38,8 +38,8 @@ public final class OwnFlowTable implements OwnFlows {
         this.maps = maps;
         this.codec = codec;
         this.counters = new Counters(maps);
-        // The id must survive a resize of the flow table, or peers would conclude that this node lost all its flows.
-        // The target map survives a resize, so borrow that map's id.
+        // Peers take a new table id as the loss of all flows. So derive the id from the target map, which survives a
+        // resize of the flow table.
         this.tableId = bootId() ^ maps.map(MapShape.TARGETS).info().id();
     }
 

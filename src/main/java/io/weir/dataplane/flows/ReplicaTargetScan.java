@@ -30,10 +30,7 @@ public final class ReplicaTargetScan implements AutoCloseable {
     private final BpfMaps maps;
     private final TargetTable targets;
 
-    /**
-     * This node's targets that no peer was using at the last scan. We store the unused targets because their number is
-     * bounded. The peers may use any number of targets.
-     */
+    /** The targets in this node's BPF map that had no replicated flows at the last scan. */
     private Optional<Set<Endpoint>> unusedTargets = Optional.empty();
 
     private Optional<Thread> scan = Optional.empty();

@@ -53,8 +53,8 @@ public final class NextHopNeighbours {
                     refresh(table, hop, entry);
                 }
             }
-            // Release the neighbour entries that are no longer needed. The first call also releases the leftovers of an
-            // earlier process, but only if this is the host's only Weir instance: instances share their entries.
+            // Release the neighbour entries that are no longer needed. At startup, also release those of a previous
+            // process, unless another Weir instance on this host may be using them.
             for (NextHop hop : isFirstCall && record.others().isEmpty() ? present.keySet() : managed) {
                 if (!needed.contains(hop) && isOurs(present.get(hop))) {
                     release(table, hop);

@@ -83,16 +83,16 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Sets the flow count at which the table is considered nearly full. A lower value makes the data path free
-     * timed-out flows sooner. It also leaves less room for new UDP and DSR flows.
+     * Sets the flow count at which the table is considered nearly full. Above this count, the data path frees timed-out
+     * flows early, and restricts new UDP and DSR flows.
      */
     public void writeHighWatermark(int flows) {
         write(Settings.HIGH_WATERMARK, flows);
     }
 
     /**
-     * Pauses flow expiry until {@link #resumeExpiry} is called. The data path limits a pause to {@link
-     * NodeAbi#EXPIRY_PAUSE_SECONDS}. During the pause, it also drops unknown TCP packets. {@code now} is in jiffies.
+     * Pauses flow expiry for an upgrade, until {@link #resumeExpiry} or for {@link NodeAbi#EXPIRY_PAUSE_SECONDS}.
+     * Meanwhile, the data path drops TCP packets whose flow may not be copied yet. {@code now} is in jiffies.
      */
     public void pauseExpiry(long now, Jiffies jiffies) {
         long until = now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1;

@@ -261,8 +261,8 @@ final class Migration {
      * @param switchTime when the switch to the new programs began, in jiffies
      */
     void closeEnded(List<Migration> migrations, long switchTime) {
-        // The code below closes flows that are missing from the old table. That is unsafe if the new table was already
-        // in use (hasCopiedMaps is false), because live flows may have started there.
+        // Do nothing if the new table was in use before this migration. It may then hold live flows that the old table
+        // never had.
         if (!hasCopiedMaps || isExpiryPaused) {
             return;
         }

@@ -65,8 +65,7 @@ public final class Failovers {
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
         status.groups().forEach(targets -> classify(proxy.name(), groups.next(), targets, needed, replaced));
-        // A target can belong to several groups, but a drain applies to the whole proxy. So end the drain only when no
-        // group uses a backup in place of this target.
+        // If one target group needs the target and another has failed over from it, the drain continues.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::endDrain);
         replaced.stream().filter(this::isConfirmedDown).forEach(this::startDrain);
     }

@@ -33,8 +33,8 @@ final class HealthFold {
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.hasStatus(target, Status.UNKNOWN);
             Event.HealthChanged.Result result = change.orElse(null);
-            // Forget a target's health when its checks stop (result is null). A target that still awaits its first
-            // check stays marked as waiting, so that removing and re-adding the target cannot bypass that check.
+            // A null result means that the checks have stopped, so forget the target's health. Keep the status UNKNOWN,
+            // so that a target that is added again still has to pass its first check.
             if (result == null && !isUnchecked) {
                 local.remove(target);
                 localFaults.remove(target);

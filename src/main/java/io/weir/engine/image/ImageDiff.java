@@ -73,8 +73,8 @@ public final class ImageDiff {
         if (!installed.parameters().equals(image.parameters())) {
             writes.add(new Write.PutParameters(image.parameters()));
         }
-        // The data path recognizes a target's replies by a flag on the target's port (see PortBits). Set the flags
-        // before adding targets, because connections taken over from a peer can use a new target immediately.
+        // Register the targets' ports before the targets. A flow from a peer can use a new target immediately, and its
+        // replies are recognized by their port.
         new TreeMap<>(SharedMap.mayDiffer(image.ports(), installed.ports())).forEach((port, bits) -> {
             int before = installed.ports().getOrDefault(port, 0);
             // Only add flags here. Obsolete flags are cleared later, in removals().

@@ -95,8 +95,7 @@ final class PeerUpdates {
                 decisions.add(new Decision.Opened(target, open.held(), open.why()));
             }
         } else if (after.circuit(target) instanceof Circuit.Closed && !(old instanceof Circuit.Closed)) {
-            // Tell the peers that the circuit has closed. Skip this if the target was removed or its breaker was
-            // disabled: both close the circuit without a real recovery.
+            // Report only a real recovery. A circuit also closes when its target is removed or its breaker is disabled.
             if (isConfigured(target, after) && (wasHeld || after.breaker(target).enabled())) {
                 decisions.add(new Decision.Closed(target));
             }

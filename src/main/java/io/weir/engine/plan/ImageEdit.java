@@ -76,8 +76,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
     Map<ServiceKey, Service> services(Settings settings) {
         var edit = SharedMap.copyOf(base.services()).edit();
-        // Remove listeners last, so that a listener that stays is not removed and added again. Each needless change
-        // would copy part of this copy-on-write map.
+        // Remove only the listeners that are not added back, because each change to this copy-on-write map is costly.
         Set<ServiceKey> removed = new HashSet<>();
         parts.removed.proxies().forEach(part -> removed.addAll(part.listeners()));
         for (ProxyPart part : parts.added.proxies()) {

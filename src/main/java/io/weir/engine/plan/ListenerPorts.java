@@ -123,9 +123,8 @@ final class ListenerPorts {
         image.ports().forEach((port, flags) -> bits[port] = (flags & PortBits.LISTENER) == 0 ? 0 : flags);
         int highest = image.ports().keySet().stream().max(Integer::compare).orElse(0);
         for (int first = 1; first <= highest; first++) {
-            // The map has one entry per port, so merge adjacent ports with equal flags back into a range. Do this only
-            // if the bitmap ranges() shows a range in this block of 1,024 ports. Otherwise, ports such as 80 and 81
-            // were separate listeners.
+            // The BPF map stores single ports, so guess the ranges by merging adjacent ports with equal flags. Skip
+            // this in blocks of 1,024 ports that are known to have no range.
             boolean inRange = (image.parameters().ranges() >>> first / PORTS_PER_BLOCK & 1) != 0;
             int last = first;
             while (inRange && bits[first] != 0 && bits[last + 1] == bits[first]) {

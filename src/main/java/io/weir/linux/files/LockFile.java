@@ -48,8 +48,8 @@ public final class LockFile {
         if (lock == null) {
             return Optional.empty();
         }
-        // A shared lock is enough to block an older Weir version. Avoid an exclusive lock here: any user could deny us
-        // that lock by holding a read lock on the legacy file.
+        // Also lock the file that older Weir versions use. Take a shared lock, because any user who can read that file
+        // could block an exclusive one.
         FileLock shared = legacyFile.tryLock(position, 1, true);
         if (shared == null) {
             lock.release();

@@ -88,8 +88,8 @@ public final class SafePath {
     }
 
     private void requireSafe(Entry entry) throws IOException {
-        // A regular file may have any owner, because logrotate can change the owner of a log. But if untrusted users
-        // can write to the directory (isShared), they could have planted the file, so check its owner too.
+        // Skip the owner check for a regular file in a trusted directory, because logrotate can change a log's owner.
+        // In a shared directory, an untrusted user could have planted the file.
         if (!entry.isFile() || isShared) {
             requireOwner(entry, trust);
         }

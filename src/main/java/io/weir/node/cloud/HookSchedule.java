@@ -76,8 +76,8 @@ final class HookSchedule {
             long pause = nextPause();
             dueAt = now + (verifiesSoon ? FIRST_PAUSE_MS : pause);
         } else if (error.isPresent()) {
-            // The addresses are not routed to this host, so run the hook's 'take' command next. This is expected at
-            // first, and counts as an error only after a successful 'take'.
+            // The 'status' command has failed, so run 'take' next. Report an error only if 'take' has already
+            // succeeded.
             if (takeAttempts > 0 && !hasTakeFailed) {
                 failure = Optional.of("'status' fails after a successful 'take' (" + error.get() + ")");
             }

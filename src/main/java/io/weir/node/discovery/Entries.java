@@ -53,8 +53,8 @@ final class Entries {
                     samePriority.stream().mapToInt(Service::weight).max().orElse(0);
             boolean hasZero = samePriority.stream().anyMatch(service -> service.weight() == 0);
             for (Service service : samePriority) {
-                // The addresses that come with an SRV answer can be incomplete. If a host seems to have lost all its
-                // IPv4 or all its IPv6 addresses, use an empty list, which forces a separate DNS lookup.
+                // An SRV answer can omit some of a host's addresses. If a whole address family is missing, discard the
+                // addresses, so that the host is resolved separately.
                 boolean hasAllFamilies = families(service.addresses())
                         .containsAll(families(previousAddresses.getOrDefault(service.host(), List.of())));
                 List<IpAddress> addresses = hasAllFamilies ? service.addresses() : List.of();

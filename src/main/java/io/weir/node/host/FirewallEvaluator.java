@@ -109,8 +109,7 @@ record FirewallEvaluator(Map<String, List<JsonNode>> rules, FirewallPacket packe
             return Optional.empty();
         }
         if (matches == FirewallMatch.MAYBE) {
-            // The rule may or may not match, so both cases must lead to the expected outcome. Check the "match" case
-            // here. Check the "no match" case by continuing with the next rule.
+            // It is unknown whether the rule matches. Continue only if a match would give the expected outcome anyway.
             return outcome == expected ? Optional.empty() : Optional.of(Outcome.UNSURE);
         }
         return Optional.of(outcome);

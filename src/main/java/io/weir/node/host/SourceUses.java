@@ -120,8 +120,8 @@ public record SourceUses(
         Stream<SourceUse> sameFamily = vips.isEmpty() && route.get().network().isPresent()
                 ? Stream.of(asVip, asHost)
                 : Stream.of(vip.isPresent() ? asVip : asHost);
-        // An IPv6 client of an IPv4 target needs an IPv4 source address (and vice versa). Weir uses the proxy's first
-        // IPv4 VIP if that VIP is in the target's subnet, and otherwise this host's address.
+        // IPv4/IPv6 translation uses the first VIP of the target's address family as its source, if that VIP is in the
+        // target's subnet. Otherwise it uses this host's address.
         boolean isFirstVip = vips.stream()
                 .filter(address -> address.family() == target.address().family())
                 .limit(1)

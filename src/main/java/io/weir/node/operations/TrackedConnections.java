@@ -221,8 +221,8 @@ public final class TrackedConnections implements Connections {
 
         private SortedCursors scan() {
             close();
-            // An unfiltered listing can read just the flows' keys, which is faster than decoding whole flows. That also
-            // picks up expired flows, so use it only if the buffer is large.
+            // An unfiltered listing can read just the flows' keys, which is faster. Expired flows then take up buffer
+            // space too, so this needs a large buffer.
             boolean keysOnly = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             buffer = Optional.of(sorted);

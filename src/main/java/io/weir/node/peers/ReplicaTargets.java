@@ -36,8 +36,8 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
         tcpByProxy(flows)
                 .forEach((name, proxyFlows) -> snapshot.proxy(name)
                         .map(Snapshot.ProxyStatus::proxy)
-                        // With :on-unhealthy :reset, Weir would mistake an unconfigured target for a failed one, and
-                        // reset its working connections. So skip proxies with that option.
+                        // Skip proxies with :on-unhealthy :reset. They would treat a target that only the peer has
+                        // configured as failed, and reset its connections.
                         .filter(proxy -> proxy.option(ProxyOption.ON_UNHEALTHY) != OnUnhealthy.RESET)
                         .ifPresent(proxy -> addTargets(proxy, proxyFlows, targets)));
         report(targets);

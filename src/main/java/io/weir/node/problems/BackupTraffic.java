@@ -100,8 +100,8 @@ public final class BackupTraffic {
                 shared.add(key.target());
             }
         });
-        // Packets are counted per target, not per VIP. If a target also serves one of our own VIPs, we cannot tell
-        // which VIP its packets belong to. So ignore that target.
+        // Ignore targets that also get legitimate traffic from this node, because packets are counted per target and
+        // not per VIP.
         targets.removeAll(shared);
         Map<Integer, Long> packetsNow = new HashMap<>();
         counts.targets(targets).forEach((target, traffic) -> {

@@ -25,8 +25,8 @@ public final class ReloadForecast {
     /**
      * Predicts which edits in this file a reload would refuse. Returns an empty list if it cannot tell.
      *
-     * @param isReplacement true if the file is a draft that will replace the node's own file. The node is then looked
-     *     up by the draft's {@code :pin-path}
+     * @param isReplacement true if the file is a draft that will replace the node's own file. The node can then also be
+     *     found by the draft's {@code :pin-path}
      */
     public static List<String> refusals(Path file, boolean isReplacement) {
         try {

@@ -79,8 +79,8 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
     }
 
     /**
-     * Finds the targets that the previous Weir version left out of its Maglev tables for an unknown reason. Returns a
-     * health check for each, so that the caller can tell failed targets from drained ones.
+     * Finds the targets that have no slots in the inherited Maglev tables. They may have failed or been drained, so
+     * this method returns a health check for each, which tells the two cases apart.
      */
     private Map<ProxyTarget, Probe> targetsWithoutSlots(Function<String, List<IpAddress>> addresses) {
         Observed names = Observed.EMPTY.withNames(desired.proxies().stream()

@@ -138,8 +138,8 @@ class HandshakeTest {
     }
 
     /**
-     * A replay to another node looks like a wrong key. Session keys depend on a random nonce from the receiving node,
-     * so that node derives new keys and cannot decrypt the recording.
+     * The session keys depend on the receiver's random nonce. Another node therefore cannot decrypt the recording, and
+     * reports a wrong key.
      */
     @Test
     void a_session_that_is_replayed_to_a_different_node_is_refused() throws IOException {

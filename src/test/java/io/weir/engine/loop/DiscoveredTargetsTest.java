@@ -201,9 +201,8 @@ class DiscoveredTargetsTest {
     }
 
     /**
-     * When an unhealthy target disappears from the SRV records, a peer stops checking it and withdraws its failure
-     * report. On the wire, a withdrawal is a health report with the value "healthy". The target has not recovered, so
-     * this node must not publish a recovery.
+     * When a failed target is removed, a peer withdraws its failure report by sending "healthy". This node must not
+     * mistake that message for a recovery.
      */
     @Test
     void no_health_event_is_published_for_a_target_that_was_removed_from_the_srv_records() throws InterruptedException {

@@ -125,8 +125,8 @@ class StoredRevisionsTest {
     }
 
     /**
-     * Older Weir versions stored only the name of an access list file in a revision, without the file's content. A
-     * rollback to such a revision must still restore the old content.
+     * Revisions from older Weir versions contain only an access list's file name. So a reload must save the list's old
+     * content, in case of a rollback.
      */
     @Test
     void a_rollback_restores_the_old_entries_of_an_access_list_file() throws IOException {

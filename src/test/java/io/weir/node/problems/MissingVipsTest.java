@@ -106,8 +106,8 @@ class MissingVipsTest {
         // Weir restarts. The node is still master but its VIP is gone, so the node must become unready.
         start(true);
         assertThat(poll(WITH_VRRP, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
-        // Restart again, but with a VRRP transition in between. keepalived may have removed the VIP during that
-        // transition, so the missing VIP does not make the node unready.
+        // If the VRRP state changed during the restart, the node stays ready: keepalived may have removed the VIP on
+        // purpose.
         start(true);
         assertThat(poll(WITH_VRRP, Map.of("clients", new VipRole.Master(3)), host()))
                 .containsExactly(VIP);

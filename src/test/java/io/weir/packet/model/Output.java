@@ -23,8 +23,8 @@ final class Output {
 
     /** Whether a reply passes the reverse path check: it must arrive on the interface that leads back to its sender. */
     boolean isFromTarget(Hook hook, Side side, ParsedPacket packet) {
-        // A tagged frame reaches Weir before the kernel assigns it to a VLAN device, so its final interface is still
-        // unknown. Accept the frame if its sender is in the test VLAN.
+        // Weir cannot tell which VLAN device will receive a tagged frame. So it accepts the frame if the sender is on
+        // the test VLAN.
         boolean isDeviceUnknown = packet.tagged && hook != Hook.EGRESS && RouteModel.mayBeTagged(packet.source);
         if (isDeviceUnknown || RouteModel.usesInterface(packet.source, side)) {
             return true;
@@ -39,8 +39,7 @@ final class Output {
      * <p>The model assumes that this host does not have the VIP. The real BPF program checks that.
      */
     static boolean isLeftToPeer(Hook hook, ParsedPacket packet, Flow flow) {
-        // A peer owns this flow, but the server runs on this host. If the server's reply is routed through a gateway,
-        // Weir assumes that the gateway is that peer.
+        // If a local server replies through a gateway, Weir assumes that the gateway is the peer that owns the flow.
         return hook == Hook.EGRESS
                 && flow.state == State.SHADOWED
                 && packet.source.equals(Role.LOCAL_TARGET.address(packet.family))

@@ -87,8 +87,8 @@ final class TrafficGenerator {
     /** Returns a random flow age of up to 20 seconds. */
     private int ageMillis() {
         int seconds = random.nextInt(20);
-        // Avoid an age of exactly 1 s, the cutoff for counting a target's RST as a failure. The kernel's clock is
-        // slightly ahead of the model's clock, so the kernel and the model could disagree at that boundary.
+        // Avoid an age of exactly 1 s. Weir treats RSTs differently after a flow's first second, and clock skew could
+        // put the kernel and the model on different sides of that limit.
         return (seconds == 1 ? 20 : seconds) * 1000;
     }
 
