@@ -216,10 +216,12 @@ static __always_inline bool yields_to_own_server(hook_context *context, struct s
 	if (!mode_keeps_addresses(scratch->rewrite.mode) || (!opens && scratch->rewrite.hop.interface != HOP_STACK) ||
 	    !is_for_own_server(context, &scratch->packet))
 		return false;
-	/* A SYN starts a new connection through the other load balancer, so our old flow is obsolete. */
+	/* Another node has balanced this SYN to our local server. It starts a new connection, so end our old flow. */
 	if (opens)
 		confirmed_change(scratch, ON_END, 0);
-	/* An ongoing connection keeps its flow. The other load balancer can take the flow over once it is idle here. */
+	/*
+	 * For any other packet, leave our flow in place. It will become idle, and the other node can then take it over.
+	 */
 	return true;
 }
 

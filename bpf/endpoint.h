@@ -81,7 +81,7 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 
 	return is_own_full_nat_reply(scratch) ||
 	       (hook_is_egress(packet) && scratch->entry.flow.state == FLOW_SHADOWED && is_from_own_address(packet) &&
-		/* Full NAT does not require the gateway to be a Weir node, so do not rely on the gateway. */
+		/* With full NAT, the gateway may be an ordinary router, which would not translate the reply. */
 		!has_full_nat_listener(&scratch->entry) && leaves_by_gateway(context, packet) &&
 		!is_local_source(context, packet, &scratch->rewrite));
 }

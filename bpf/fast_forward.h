@@ -207,7 +207,10 @@ static __always_inline int forward_by_mac(hook_context *context, struct packet *
 	return xdp_send(context->ingress_ifindex, route->hop);
 }
 
-/* XORs a tunnel's outer addresses into one word, for the "digest" argument of flow_is_unchanged(). */
+/*
+ * Combines a tunnel's outer addresses into a dummy value. flow_is_unchanged() uses this value as a data dependency,
+ * which orders the reads on arm64.
+ */
 static __always_inline __u32 outer_address_digest(const void *frame, enum family family)
 {
 	const struct iphdr *ip4 = frame + ETH_HLEN;

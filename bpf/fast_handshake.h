@@ -168,7 +168,7 @@ static __always_inline bool has_capacity_for(const struct flow *flow, const stru
 /* Returns "word", a flow record's first 8 bytes, with its state advanced to FLOW_ESTABLISHED. */
 static __always_inline __u64 word_after_handshake(__u64 word)
 {
-	/* In direct server return, the SYN-ACK bypasses Weir, so apply that missing event first. */
+	/* In direct server return, Weir never sees the SYN-ACK. So advance the state machine by both steps here. */
 	return flow_next(flow_next(word, ON_SYN_ACK, 0), ON_CONFIRM, 0);
 }
 

@@ -12,7 +12,6 @@
 static __always_inline void reread(struct packet *packet, const void *frame)
 {
 	barrier(); /* keeps the compiler from reusing the earlier loads */
-	/* Reading the headers again is cheap: the compiler reloads just the fields that are used later. */
 	read_plain_headers(packet, frame, packet->family);
 }
 

@@ -76,7 +76,7 @@ static __always_inline bool may_await_upgrade(hook_context *context, struct scra
 
 	if (!is_expiry_paused(settings, jiffies()))
 		return false;
-	/* A full NAT reply is addressed to this host, whose kernel would reset the connection. */
+	/* Drop a full NAT reply. It is addressed to this host, so the kernel would answer it with an RST. */
 	if (may_be_for_source(settings, key) && is_source_port(bpf_ntohs(key->destination_port), settings) &&
 	    !to_listener_port(key) && is_target_host(packet->family, key->source))
 		return true;
@@ -86,7 +86,10 @@ static __always_inline bool may_await_upgrade(hook_context *context, struct scra
 	 */
 	if (!hook_is_egress(packet) && !is_own_address(packet->family, key->destination))
 		return false;
-	/* Drop a target's TCP reply, unless it is an RST or belongs to a connection that bypasses the VIP. */
+	/*
+	 * Drop any other TCP reply from a target, because its flow may not have been copied yet. Let RSTs and direct
+	 * connections pass.
+	 */
 	return !is_udp(packet) && !(packet->flags & PACKET_LATER_FRAGMENT) && !(packet->tcp_flags & TCP_RST) &&
 	       is_target(packet->family, key->source, key->source_port) && !is_known_direct_reply(context, packet);
 }
@@ -131,7 +134,9 @@ static __always_inline bool belongs_to_half_open_flow(hook_context *context, con
 		return true;
 	if (flow->state == FLOW_SYN_SENT || flow->state == FLOW_SYN_RECEIVED)
 		return mode_completes_handshake(context, packet, flow);
-	/* A flow that Weir picked up mid-stream has only a guessed target, so prefer the established flow. */
+	/*
+	 * If the half-open flow was picked up mid-stream, its target is only a guess. The established flow wins then.
+	 */
 	return !is_in(PICKED_UP, flow->state);
 }
 

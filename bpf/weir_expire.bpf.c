@@ -28,7 +28,7 @@
 
 /*
  * Whether a flow's client address may be forged. UDP has no handshake, and in direct server return Weir sees only half
- * of it. A DSR flow is trusted once it has lasted LASTING_SECONDS.
+ * of it. A TCP flow with DSR is trusted once it has lasted LASTING_SECONDS.
  */
 static __always_inline bool may_be_forged(const struct flow *flow, const struct settings *settings)
 {
@@ -132,7 +132,7 @@ static __always_inline void half_open_expire(__u32 id, const struct flow *flow, 
 {
 	const __u32 proxy = flow_proxy(flow), target = flow->target; /* read before the record is freed */
 	struct target_counters *counters = counters_of(target);
-	/* If any bit of flow->answered is set, the target may have answered, so do not blame it for the timeout. */
+	/* Count a timeout against the target only if there is no sign that it has answered. */
 	bool late = !flow->answered && (state_of(word) == FLOW_SYN_SENT || state_of(word) == FLOW_SYN_RECEIVED);
 	struct flow_entry *failed = load_if_failed(id) ? expiry_entry() : NULL;
 

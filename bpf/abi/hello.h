@@ -148,7 +148,7 @@ struct hello {
 	 */
 	__u16 owed;
 	__u16 fin;	       /* the stream offset of the client's FIN, plus 1; 0: no FIN yet */
-	/* 1 + the target index of the previous flow with the same addresses and ports; 0 if none. */
+	/* If this connection replaces an older flow, that flow's target index plus 1. Otherwise 0. */
 	__u16 earlier_target;
 	__u8 way;
 	__u8 stage;
@@ -159,8 +159,8 @@ struct hello {
 	__u8 outcome;
 	__u8 tries;    /* the number of transmissions to the target in the current stage */
 	/*
-	 * Counts the attempts to run this connection's timeout handler. Each attempt injects a packet, which can get
-	 * lost; see sni/tick.h.
+	 * How often the timer has tried to wake this connection. A wakeup is an injected packet, so it can get lost;
+	 * see sni/tick.h.
 	 */
 	__u8 wakeups;
 	__u8 closed;   /* the FINs seen so far: FLOW_FIN_CLIENT, FLOW_FIN_TARGET, or both */

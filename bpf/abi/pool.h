@@ -27,7 +27,7 @@ struct load {
 	 * of that order, or 0 before the first use.
 	 */
 	__u32 port_secret;
-	/* Counts the source ports used so far. Indexed by the NAT source address, modulo PORT_ROTATIONS. */
+	/* The position in the cycle of source ports. Indexed by the NAT source address, modulo PORT_ROTATIONS. */
 	__u16 port_counters[PORT_ROTATIONS];
 	__u32 pad[2];
 };

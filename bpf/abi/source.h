@@ -36,7 +36,10 @@ WEIR_ASSERT_SIZE(struct port_slot, 8);
 struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* incremented whenever a slot of this set is reserved */
-	/* A slot of an unrelated table, stored here to use the padding; see flow/syn_challenge.h. */
+	/*
+	 * One entry of the cache of verified client addresses (flow/syn_challenge.h). It is stored here only to save
+	 * memory.
+	 */
 	__u32 proof;
 };
 WEIR_ASSERT_SIZE(struct port_set, 128);

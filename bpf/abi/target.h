@@ -132,7 +132,7 @@ struct connection_counts {
 	__u64 opened; /* the total number of flows that were ever established */
 	__s64 active; /* established and closing flows */
 	__s64 open;   /* connections that have been neither closed nor reset; see is_open() in flow/state.h */
-	__s64 ports;  /* the number of source ports that established flows hold; new flows cannot use them */
+	__s64 ports;  /* the number of NAT source ports in use by established flows */
 	/* struct target_counters has room for only PROXY_SLOTS proxies. Any further proxy is counted here. */
 	struct flow_totals traffic;
 	struct handshake_counts handshakes;

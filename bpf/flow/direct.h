@@ -166,7 +166,10 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 
 	if (!tcp)
 		return false;
-	/* The flow through the VIP is still in its handshake, so any data must belong to a direct connection. */
+	/*
+	 * The target cannot send data on our flow before the handshake is complete. So a data segment must belong to
+	 * another connection, which bypasses the VIP.
+	 */
 	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
 		return true;
 	return matches_direct_connection(context, packet, tcp);

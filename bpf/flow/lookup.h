@@ -109,8 +109,8 @@ __noinline int flow_search(struct flow_entry *entry, enum direction direction, _
 			break;
 	}
 	/*
-	 * Nothing was found. Invalidate the cached set of this client's flow states, which another CPU may have
-	 * changed.
+	 * The search has failed, perhaps because another CPU changed the table. Reset the cached hint, so that the next
+	 * lookup searches again.
 	 */
 	entry->states = ANY_STATE;
 	return NO_FLOW;

@@ -61,7 +61,7 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	const struct flow *flow = &scratch->entry.flow;
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
-	/* Whether a half-open flow lives until the client's second SYN retransmission, at 3 s. */
+	/* Whether the SYN timeout is long enough to wait for the client's second retransmission, after 3 s. */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	/*
 	 * The time after which a silent target is given up: 0.5 s, or 1.5 s for a client's sticky target. The retry

@@ -43,7 +43,7 @@ static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, 
 			      (__u64)address[2] << 32 | address[3]);
 	struct port_set *set = port_set_of((hash >> 32) * settings->port_sets >> 32 << SLOT_BITS);
 
-	/* Add the current time period to the address's hash, so that a stored token expires. */
+	/* The token is the address's hash plus a coarse timestamp. The timestamp makes old tokens invalid. */
 	*present = hash + bpf_jiffies64() / (PROOF_SECONDS * settings->hz);
 	return set ? &set->proof : NULL;
 }

@@ -116,8 +116,8 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :
 		    /*
-		     * An IPv4 header normally sums to zero and needs no update. That no longer holds once its options
-		     * are removed.
+		     * A valid IPv4 header sums to zero, so it does not affect skb->csum. Subtract the header only if
+		     * removing its options has made it invalid.
 		     */
 		    options &&
 			    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct iphdr), BPF_F_RECOMPUTE_CSUM))

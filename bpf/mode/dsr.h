@@ -45,7 +45,10 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.family = target->family,
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
-	/* Make the VIP part of the flow's reply key, so that a client can reach one target through two VIPs. */
+	/*
+	 * Two flows from one client port to one target normally conflict. In DSR they do not if their VIPs differ.
+	 * SOURCE_VIP makes the conflict check compare the VIPs.
+	 */
 	flow->source = SOURCE_VIP;
 	/* DSR replies bypass Weir, so Weir can never tell whether the target has answered. */
 	flow->answered = ANSWERED_UNPROVEN;

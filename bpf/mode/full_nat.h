@@ -143,7 +143,10 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 	else
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
-	/* With SOURCE_VIP, replies are addressed to the VIP. Lookups for other flows ignore this field. */
+	/*
+	 * If the flow's NAT source address is the VIP, the reply is addressed to the VIP. Otherwise the value set here
+	 * is unused.
+	 */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;
 	entry->flow.source_port = key->destination_port;

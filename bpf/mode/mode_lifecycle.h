@@ -200,7 +200,7 @@ static __always_inline bool mode_confirmed_needs_probe(hook_context *context, st
 	return mode_is_guarded(flow) && may_open_connection(context, packet, flow);
 }
 
-/* Like mode_confirmed_needs_probe() above, but for half-open or replicated flows. */
+/* Whether Weir must check that the target's socket is still open, for a half-open or replicated flow. */
 static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, struct scratch *scratch)
 {
 	return mode_is_guarded(&scratch->entry.flow) && guard_unconfirmed(context, scratch);

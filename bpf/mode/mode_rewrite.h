@@ -57,7 +57,10 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 	return 0;
 }
 
-/* Sums the fields of "rewrite", for the "digest" argument of flow_is_unchanged(). */
+/*
+ * Combines the fields of "rewrite" into a dummy value. flow_is_unchanged() uses this value as a data dependency, which
+ * orders the reads on arm64.
+ */
 static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {
 	return rewrite_address_delta(rewrite) + rewrite_port_delta(rewrite) + rewrite->target + rewrite->mode +
@@ -175,7 +178,10 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
  */
 static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
 {
-	/* Flows translated between IPv4 and IPv6 skip this check, because IPv6 already has a minimum MTU. */
+	/*
+	 * The limit applies to ordinary full NAT only. With IPv4/IPv6 translation, IPv6's minimum MTU is protection
+	 * enough.
+	 */
 	return !to_target || (rewrite->mode & (MODE_FULL_NAT | MODE_CROSS_FAMILY)) != MODE_FULL_NAT ||
 	       mtu >= SHARED_MTU_MIN;
 }

@@ -61,8 +61,8 @@ static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 		const __u32 mixed = (number + (secret >> 6 * round)) * 0x9e35 & mask;
 
 		/*
-		 * Only numbers up to "mask" are hashed. Reverse the range after each round, so that every number gets
-		 * hashed.
+		 * Each round shuffles the lower part of the range, and then reverses the whole range. The reversal lets
+		 * the next round shuffle the upper part.
 		 */
 		number = last - (number <= mask ? mixed ^ mixed >> (7 - round) : number);
 	}

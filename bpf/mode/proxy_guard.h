@@ -43,8 +43,8 @@
 #define FIN_WAIT_SECONDS 55 /* a target keeps its socket at least this long after its FIN (Linux's default is 60 s) */
 
 /*
- * The timeout of shadow_awaits_reply() is 1/10 s. A timeout is needed because the target's reply may be routed to
- * another node.
+ * After a failover, Weir waits at most 1/10 s for a target to confirm that a connection is still open. The answer may
+ * never come, because it can be routed to another node.
  */
 #define GUARD_TIMEOUT_DIVISOR 10
 
@@ -56,7 +56,10 @@
  */
 #define GUARD_FIN_AGE 0x7f
 #define GUARD_FIN_TRUSTED 0x80
-/* Marks a replica that waits for its target's reply. The value is the lowest, and so the safest, GUARD_FIN_AGE. */
+/*
+ * The value of flow.answered while a replicated flow waits for its target's confirmation. Keep it low, because
+ * may_be_closed() also reads it as a GUARD_FIN_AGE.
+ */
 #define GUARD_WAITING 1
 
 static __always_inline __u32 age_seconds(const struct flow *flow, const struct settings *settings)
@@ -116,7 +119,7 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
 		 * Decide whether the client may retransmit data after this FIN. The data must never reach a target that
-		 * has forgotten the connection, which is guaranteed in two cases:
+		 * has forgotten the connection. Retransmission is safe in two cases:
 		 * - Weir knows the FIN's sequence number, so it will notice the target's final ACK.
 		 * - The target closed first, so it keeps the connection in TIME-WAIT.
 		 */
@@ -157,7 +160,7 @@ static __always_inline bool shadow_awaits_reply(struct flow_entry *entry, const 
 {
 	struct flow *flow = &entry->flow;
 
-	/* An old flow needs no delay. Its SYN cookie has expired, so its handshake cannot be replayed. */
+	/* Skip the wait if the target's SYN cookie has expired, because the attack needs a valid cookie. */
 	if (age_seconds(flow, settings) >= TARGET_COOKIE_SECONDS)
 		return false;
 	if (flow->answered)
@@ -187,8 +190,8 @@ __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch
 	if (entry->flow.state == FLOW_SHADOWED)
 		return !(flags & TCP_RST) && shadow_awaits_reply(entry, settings);
 	/*
-	 * Flows that exceed the table's limit (GUESTS) skip normal state tracking, so record the client's FIN or RST
-	 * here.
+	 * This flow was admitted while the table was full, so it has no normal TCP state tracking. Record the client's
+	 * FIN or RST here instead.
 	 */
 	if (flags & (TCP_FIN | TCP_RST)) {
 		entry_apply(entry, ON_FLAGS, flags & TCP_RST ? FLOW_RESET : FLOW_FIN_CLIENT);

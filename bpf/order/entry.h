@@ -65,7 +65,8 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 
 /*
  * Whether to accept a peer's report that this flow has closed, even if the report is several seconds late. Two kinds of
- * flows depend on such reports, because their keepalive probes can go unanswered:
+ * flows depend on such reports, because their keepalive probes can go unanswered (with BGP, the answers may reach
+ * another node):
  * - Inherited DSR flows. A false report does no harm, because forwarding continues.
  * - Flows with a random NAT port or sequence offset. A false report is unlikely, because that value must match.
  */

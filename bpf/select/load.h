@@ -46,7 +46,7 @@ static __always_inline bool is_target_full(__u32 target, const struct settings *
 	return settings->flags & SETTINGS_LIMIT_CONNECTIONS && load_is_full(load_of(target));
 }
 
-/* Adds a pending handshake to a target's load, for at most two seconds. */
+/* Adds a pending handshake to a target's load. It stops counting after at most two seconds. */
 static __always_inline void load_add_pending(__u32 target, __u32 now)
 {
 	struct load *load = load_of(target);

@@ -166,7 +166,7 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * This is the client's first segment, with a valid SYN cookie. If an SNI-routed flow already exists, the
+	 * Offset 0 means the client's first segment, with a valid SYN cookie. If an SNI-routed flow already exists, the
 	 * segment is only a retransmission, unless the client is reconnecting (FLOW_REOPENING).
 	 */
 	if (!offset)
@@ -246,8 +246,8 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the SNI timer (see tick.h). The timer builds its segments from a clone of this packet, and cannot
-	 * handle IP options.
+	 * Start the timer for SNI timeouts (see tick.h). The timer needs this packet as a template, so skip packets
+	 * with IP options.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);

@@ -168,7 +168,10 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 		return HELLO_WAYS;
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
-	/* The client is resending its data from the start, so an earlier eviction no longer requires a reset. */
+	/*
+	 * If this connection was evicted earlier, forget that. The eviction lost the client's data, but the client is
+	 * now sending it again.
+	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;
 	hello_end(hello, way < HELLO_WAYS ? HELLO_ABANDONED : HELLO_EVICTED);

@@ -110,7 +110,7 @@ class SetupUndoTest extends SwitchoverFixture {
     }
 
     @Test
-    void undo_stops_weir_before_renaming_the_revisions_directory() throws IOException {
+    void undoing_the_setup_stops_weir_before_it_moves_the_stored_configurations() throws IOException {
         assertThat(setup("--vip", "192.0.2.80", "--target", "192.0.2.21:80")).isZero();
         write("state/revisions.old/1", "first");
         Path revision = write("state/revisions/1", "second");

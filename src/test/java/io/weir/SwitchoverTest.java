@@ -235,7 +235,7 @@ class SwitchoverTest extends SwitchoverFixture {
     }
 
     @Test
-    void a_failed_import_does_not_consume_the_join_token() {
+    void setup_does_not_use_up_its_join_token_if_importing_the_old_configuration_fails() {
         List<Object> tokens = new ArrayList<>();
         services = withOverride("join", arguments -> tokens.add(arguments[1]));
         assertThat(setup("--from", etc.resolve("none.cfg").toString(), "--join", "192.0.2.252", "--token", "00"))

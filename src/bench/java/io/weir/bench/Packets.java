@@ -27,7 +27,7 @@ final class Packets implements Part {
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
-    /** The goal for passing an unrelated packet to the kernel, as a fraction of the time of one memory access. */
+    /** The time budget for passing non-VIP traffic to the kernel. The unit is the latency of one memory access. */
     private static final double UNMATCHED_ACCESSES = 0.43;
 
     static final int XDP_PASS = 2;

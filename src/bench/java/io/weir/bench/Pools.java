@@ -117,7 +117,7 @@ final class Pools implements Part {
     private static void measureRetries(Consumer<Row> rows) throws Exception {
         try (Site site = new Site()) {
             Site.Lane lane = site.addLane("native");
-            // The weights send 90% of the connections to the closed port first, so the median includes a retry.
+            // 90% of the connections first go to a closed port and are retried. So the median time measures a retry.
             String proxies = """
                     [{:name "plain" :listen {:interfaces ["client0"] :address "%1$s" :port %3$d} :default-target "%2$s:%3$d"}
                      {:name "retried" :listen {:interfaces ["client0"] :address "%1$s" :port %4$d} :algorithm :round-robin :retries 1

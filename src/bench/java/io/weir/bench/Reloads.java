@@ -13,7 +13,7 @@ final class Reloads implements Part {
     private static final int CHANGES = 2 * LargeConfig.PROXIES;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** A reload may take as long as this many memory accesses per changed weight (0.31 ms at 100 ns each). */
+    /** A reload's time budget per changed weight. The unit is the latency of one memory access, typically 100 ns. */
     private static final int ACCESSES_PER_WEIGHT = 3_100;
 
     private int seed;

@@ -140,8 +140,8 @@ final class MessageAllowlist {
     }
 
     /**
-     * Whether {@code type} uses ints only for collection sizes. If so, the decoder can check each int against the
-     * message's length.
+     * Whether all ints in this message type are collection sizes. The decoder then rejects any int larger than the
+     * message, so that a forged size cannot exhaust the heap.
      */
     static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;

@@ -114,7 +114,7 @@ public final class Changes {
             // When the whole :sni-routes list is added or removed, report one change per route.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (!Objects.equals(before, after)) {
-            // Report any other value as a single change. API clients rely on this even for a whole :source-routes list.
+            // Report a single change. For API compatibility, this also applies when :source-routes is added or removed.
             boolean needsRestart =
                     RESTART_BY_PATH.getOrDefault(path, Restart.NO).isNeeded(before, after) && isInEffect(path);
             result.add(new Change(path, text(path, before), text(path, after), needsRestart));

@@ -46,7 +46,8 @@ final class FlowFingerprint {
     /** Packs an SNI-routed flow's TCP sequence offset and window scales into a long for hashing. */
     private static long splice(FlowRecord flow) {
         Flow.Splice splice = flow.splice().orElse(null);
-        // Other flows must give 0, for compatibility with older versions. The low 16 bits are reserved for the port.
+        // Return 0 without SNI routing, so that older versions compute the same hash. Bits 0-15 stay free for the
+        // caller.
         return splice == null ? 0 : (long) splice.offset() << 24 | (long) splice.scales() << 16;
     }
 

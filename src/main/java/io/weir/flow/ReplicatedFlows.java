@@ -348,7 +348,7 @@ final class ReplicatedFlows {
         // Both this node and the peer claim to own the flows in result.kept(). Schedule another attempt to resolve
         // these conflicts.
         result.kept().stream()
-                // Skip flows that an older peer cannot store as replicas, because it could never hand them over.
+                // The loser of a conflict must store a replica. Skip flows that the peer's version cannot store.
                 .filter(flow -> owners.supports(owner, flow))
                 .forEach(flow -> requests.addConflict(flows.of(flow), owners.ownBucket(flow), now));
         if (!conflicts.isEmpty()) {

@@ -113,7 +113,7 @@ public final class HealthProber implements AutoCloseable {
 
         /** Whether to retry a failed check, because it may have started just before this host's link came back up. */
         boolean mayHaveBegunWithoutLink(CheckResult result) {
-            // Infer the link outage from the previous check's error, because the kernel reports link changes late.
+            // The link was down if the previous check failed with a local error. (Netlink events can arrive too late.)
             return track.status() == Status.UNHEALTHY
                     && last.orElse(null) instanceof CheckResult.Failed previous
                     && previous.error().isLocalFault()

@@ -102,8 +102,8 @@ public final class NameWatch implements AutoCloseable {
 
     /** Estimates the heap use of a host name's addresses, in bytes. */
     private long heapUse(NameStatus name) {
-        // Recently removed addresses are remembered too. They have no health checks or metrics, so they need about a
-        // quarter of the memory.
+        // A recently removed address takes about a quarter of the memory of an active one, because it has no health
+        // checks or metrics.
         return budget.need(name.host(), name.addresses().size() + name.former().size() / 4);
     }
 

@@ -30,7 +30,7 @@ class AliasesTest {
     }
 
     @Test
-    void a_vip_can_be_an_alias_for_the_local_node() {
+    void a_node_recognizes_itself_when_a_seed_address_is_its_own_vip() {
         aliases.learn(VIP, SELF, 0);
         assertThat(aliases.resolve(VIP, 1)).isEqualTo(SELF);
         assertThat(aliases.resolvesToMember(VIP, 1)).isTrue();

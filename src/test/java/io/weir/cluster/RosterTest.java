@@ -65,7 +65,7 @@ class RosterTest {
     }
 
     @Test
-    void a_link_to_a_known_member_through_a_vip_is_declined() {
+    void a_peer_connection_through_a_vip_is_closed_if_the_peer_is_already_a_member() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.checkDialed(vip, LB2, ADDRESS)).isEqualTo(DialResult.WANTED);
         peers.added(LB2, BOOT_ID, ADDRESS, 0);

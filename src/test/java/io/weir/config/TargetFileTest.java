@@ -173,7 +173,7 @@ class TargetFileTest {
     /** In these targets, "srv" and "file" are host names. They do not mean an SRV record or a target file. */
     @ParameterizedTest
     @ValueSource(strings = {"srv:80", "file:8080", "file:any"})
-    void a_target_host_may_be_named_srv_or_file(String target) {
+    void the_words_srv_and_file_are_valid_host_names(String target) {
         assertThat(TargetSource.parse(target)).isEmpty();
     }
 

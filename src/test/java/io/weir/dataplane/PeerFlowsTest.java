@@ -149,7 +149,7 @@ class PeerFlowsTest extends PeerFlowsFixture {
     }
 
     @Test
-    void taking_over_full_nat_flows_does_not_require_a_full_nat_listener() {
+    void a_node_can_take_over_full_nat_flows_even_if_it_has_no_full_nat_listener_itself() {
         Flow.Peer vip = flow(1).vip();
         Optional<TranslatedSource> source =
                 Optional.of(new TranslatedSource(new Flow.Peer(vip.address(), 20_000), false));

@@ -82,7 +82,7 @@ class TableCopyHandshakeTest extends TakeoverFixture {
             } else if (step == Step.EXPIRY) {
                 // This data is dropped, because its flow has not reached the new flow table yet.
                 client.socket().getOutputStream().write(DATA);
-                // The target's FIN must not acknowledge the dropped data, or the client would never retransmit it.
+                // The target closes its side. Weir must not make this FIN acknowledge the data that was dropped above.
                 accepted.shutdownOutput();
             }
         } catch (Exception e) {

@@ -45,7 +45,7 @@ class TakeoverLimitTest extends TakeoverFixture {
 
     @Test
     @Order(2)
-    void a_restart_finishes_an_interrupted_migration_and_then_applies_a_new_connection_limit() throws Exception {
+    void a_restart_can_resize_the_flow_table_after_an_earlier_resize_was_interrupted() throws Exception {
         List<Step> crashSteps = new ArrayList<>(List.of(Step.MADE, Step.COPIED));
         crashAtNextStep(crashSteps, lab.settings().withMaxConnections(2000));
         assertThat(new PinDirectory(lab.pinPath()).sets().isInterrupted()).isTrue();

@@ -118,7 +118,7 @@ class TakeoverTest extends TakeoverFixture {
     @ParameterizedTest(name = "another {0}")
     @EnumSource(Change.class)
     @Order(2)
-    void flows_that_end_during_a_migration_are_reported_once_and_leave_no_records(Change change) throws Exception {
+    void a_flow_that_ends_while_the_table_is_copied_produces_exactly_one_close_event(Change change) throws Exception {
         closeConnections();
         for (int i = 0; i < 4; i++) {
             connections.add(lab.new Connection(server, TrafficLab.VIP));

@@ -84,7 +84,10 @@ class CloseFlagsTest {
         assertThat(peer.tables.replicas).isEmpty();
     }
 
-    /** Connections may close unnoticed while a peer's daemon is down. Keepalive probes detect them afterwards. */
+    /**
+     * While a peer is down, it cannot report the FINs that it forwards. So the flows must be checked with keepalives
+     * afterwards.
+     */
     @Test
     void a_node_checks_for_dead_connections_after_a_peer_restarts() {
         nodes.openAndReplicate(owner, 1);

@@ -162,7 +162,7 @@ class FlowFingerprintSetTest {
     }
 
     @Test
-    void swapping_the_targets_of_two_flows_changes_the_digest_of_their_hash_bucket() {
+    void the_table_checksum_changes_if_two_flows_swap_their_targets() {
         List<FlowRecord> pair = IntStream.range(0, 200_000)
                 .mapToObj(Flows::numbered)
                 .filter(flow -> FlowFingerprint.bucket(FlowFingerprint.of(flow, SECRET)) == 7)
@@ -203,7 +203,7 @@ class FlowFingerprintSetTest {
 
     /** Two sets of flows that collide under one secret must not collide under another. */
     @Test
-    void changing_the_secret_resolves_a_digest_collision() {
+    void a_new_hash_key_resolves_a_checksum_collision() {
         List<FlowRecord> colliding = collidingFlows();
         List<FlowRecord> half = colliding.subList(0, colliding.size() / 2);
         List<FlowRecord> otherHalf = colliding.subList(colliding.size() / 2, colliding.size());
@@ -232,7 +232,7 @@ class FlowFingerprintSetTest {
         long[] sums = new long[Long.SIZE];
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
-            // Setting bit 0 in every value forces the solution to have an even number of flows.
+            // Set bit 0 in every value. Only an even number of values can then XOR to zero, so the set can be halved.
             long sum = FlowFingerprint.of(bucket.get(i), SECRET) | 1;
             BitSet subset = new BitSet();
             subset.set(i);

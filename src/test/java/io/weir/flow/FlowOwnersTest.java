@@ -38,7 +38,7 @@ class FlowOwnersTest {
 
     /** Both node1 and node3 own flow 7. When node1 turns replication off, node2 must keep its copy of that flow. */
     @Test
-    void a_replica_is_kept_until_all_owners_of_the_flow_have_stopped_replicating() {
+    void a_flow_replicated_by_two_peers_is_kept_when_only_one_of_them_stops_replicating() {
         LockstepCluster.Node node3 = nodes.add("lb-3");
         nodes.openAndReplicate(node1, 100);
         for (int second = 0; second < 3; second++) {

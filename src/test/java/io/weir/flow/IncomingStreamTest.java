@@ -78,12 +78,12 @@ class IncomingStreamTest {
     }
 
     @Test
-    void a_live_peer_counts_as_in_sync_if_it_has_replication_disabled() {
+    void a_node_does_not_wait_for_a_peer_that_has_replication_disabled() {
         receive(FlowFrame.Silence.FRAME);
         stream.compareNow();
         assertThat(stream.isInSync()).isTrue();
         assertThat(replies).isEmpty();
-        // The peer turns replication on, but its first frames are lost. Its status stays unchanged for now.
+        // The peer turns replication on, but its first frames are lost. This node must still not wait for the peer.
         receive(new FlowFrame.Changes(nextHeader(), List.of()));
         assertThat(stream.isInSync()).isTrue();
         // To recover the lost frames, this node asks the peer to start again.

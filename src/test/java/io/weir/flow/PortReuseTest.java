@@ -58,7 +58,7 @@ class PortReuseTest {
 
     /** Two nodes each own a flow with the same 5-tuple. Their peer, node1, can store only one of the two. */
     @Test
-    void a_peer_falls_back_to_the_older_flow_when_the_newer_flow_closes() {
+    void if_two_flows_share_a_tuple_then_closing_the_newer_one_restores_the_older_one() {
         LockstepCluster.Node node2 = openTwiceWithSameTuple();
         node2.close(1);
         nodes.start(node2, true);

@@ -92,7 +92,7 @@ class SplicedFlowsTest {
         // Change the sequence offset from 7 to 8. Discard the flow event, so that node2 keeps the outdated offset.
         node1.tables.onEvent((_, _) -> {});
         node1.openSpliced(1, 8);
-        // Reconnecting to a peer makes node1 rescan its flow table and notice the new offset.
+        // A new peer connection triggers a rescan of node1's flow table, which finds the changed sequence offset.
         nodes.relink(node1, olderNode);
         nodes.run(LockstepCluster.DIGEST_INTERVAL.multipliedBy(2));
         assertHasSplicedFlow(node2, 1, 8);

@@ -53,7 +53,7 @@ class VipMovesTest {
      * connections, the old master sends TCP keepalives.
      */
     @Test
-    void a_node_that_loses_the_vip_probes_its_idle_connections_once() {
+    void the_old_master_sends_one_round_of_keepalives_after_losing_the_vip() {
         int probesBefore = oldMaster.tables.probeRequests;
         setAddresses(oldMaster);
         nodes.run(VipMoves.DELAY.minus(SETTLE_TIME));
@@ -69,13 +69,12 @@ class VipMovesTest {
         setAddresses(oldMaster);
         setAddresses(newMaster, VIP);
         nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));
-        // 1. The cloud still delivers packets to the old master, which therefore claims both flows again.
+        // 1. The VIP has moved, but the cloud still delivers packets to the old master, which takes both flows back.
         oldMaster.receivePacket(0);
         nodes.run(Duration.ofSeconds(4));
         oldMaster.receivePacket(1);
         nodes.run(Duration.ofSeconds(10));
-        // 2. The new master has given up flow 1. It has kept flow 0, which it had taken over less than 2 s before the
-        //    claim.
+        // 2. Flow 0 now has two owners, because a node does not give up a flow that was active in the last 2 s.
         assertThat(oldMaster.tables.own).containsOnlyKeys(LockstepCluster.key(0), LockstepCluster.key(1));
         assertThat(newMaster.tables.own).containsOnlyKeys(LockstepCluster.key(0));
 

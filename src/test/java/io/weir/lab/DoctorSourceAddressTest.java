@@ -155,7 +155,8 @@ class DoctorSourceAddressTest {
     @Test
     void doctor_ignores_a_missing_or_corrupt_file_of_routed_source_addresses() throws IOException {
         reject("ip saddr " + SOURCE);
-        // Enable :address-hook for the doctor but not for the node, so that the node does not overwrite our test file.
+        // The doctor reads the file only if :address-hook is set. Do not set it on the running node, which would
+        // overwrite the file.
         String proxy = proxy("web", ":port 80", SOURCE);
         configure(proxy, "");
         desired = ConfigFile.parse(

@@ -195,7 +195,7 @@ class PairStateTest {
     /** The client connects directly to each node's own address, because this test has no VIP. */
     @Test
     @Order(6)
-    void a_client_keeps_its_sticky_or_backup_server_after_a_node_dies() throws IOException {
+    void session_persistence_and_backup_failover_both_survive_the_death_of_a_node() throws IOException {
         List<Host> servers = List.of(lan.addHost("web1", 21), lan.addHost("web2", 22));
         servers.forEach(server ->
                 List.of(PERSISTENCE_PORT, DATABASE_PORT).forEach(port -> Backend.start(server, server.role(), port)));
@@ -250,7 +250,7 @@ class PairStateTest {
         Program empty = weir.launch("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pinPath()));
         empty.awaitLine(line -> line.contains(" ready: "));
         empty.stop();
-        // Wait until the peer has run for over 5 s. Only then is it certain to win an ID conflict with a new node.
+        // If two nodes have the same ID, the one that is older by 5 s wins. Make sure that the existing peer will win.
         Await.until(
                 "the peer is more than 5 s old", () -> System.nanoTime() - readyAtNanos > TimeUnit.SECONDS.toNanos(5));
 

@@ -97,8 +97,7 @@ class PairTest {
     @Order(2)
     void killing_and_restarting_the_JVM_loses_no_packet_and_moves_no_VIP() {
         openConnections();
-        // The next test fails these connections over. Replicate them now, because replication pauses while the JVM
-        // restarts.
+        // Wait until the connections are replicated, because the next test needs them on the backup.
         WeirBalancer backup = weir(Place.TWO);
         Await.until(
                 "the backup has all connections", () -> backup.replicaCount() >= CONNECTIONS && backup.synchronize());

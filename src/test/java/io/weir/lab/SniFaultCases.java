@@ -108,7 +108,7 @@ abstract class SniFaultCases {
      */
     @Test
     @Order(2)
-    void clients_are_no_longer_offered_sack_after_a_target_has_declined_it() throws Exception {
+    void sni_routing_stops_offering_sack_to_clients_if_a_target_does_not_support_it() throws Exception {
         sni.server.sysctl("net.ipv4.tcp_syncookies=2");
         try {
             for (boolean isOffered : new boolean[] {true, false}) {

@@ -33,7 +33,7 @@ class AdoptionTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_migrated_udp_flow_can_move_away_from_an_unavailable_target(Family family) {
+    void a_udp_flow_still_leaves_an_unavailable_target_after_an_upgrade(Family family) {
         run(family, script -> {
             // Each UDP flow records when Weir last checked that its target is available. An upgrade can leave a future
             // time in that field. Weir must still notice when the target becomes unavailable.

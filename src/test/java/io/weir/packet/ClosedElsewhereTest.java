@@ -116,7 +116,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
     /** The peer has not seen the client's FIN or RST, so its replica wrongly shows the connection as open. */
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_replica_that_arrives_after_the_client_has_closed_is_checked_with_keepalives(Family family) {
+    void a_flow_gets_keepalive_probes_if_its_fin_arrives_before_its_replica(Family family) {
         for (int closeFlags : new int[] {RST, FIN | ACK}) {
             runReplicating(family, script -> {
                 script.path()
@@ -207,7 +207,7 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
     }
 
     @Test
-    void a_dsr_flow_accepts_fin_reports_from_its_previous_owner() {
+    void a_peer_can_report_the_close_of_a_dsr_flow_after_a_failover() {
         runReplicating(Family.V4, script -> {
             takeOverDsrFlow(script);
 

@@ -80,7 +80,7 @@ class DeletedFlowsTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_deleted_dsr_flow_is_reset_even_if_the_client_already_sent_a_fin(Family family) {
+    void deleting_a_half_closed_dsr_flow_resets_the_client(Family family) {
         run(family, script -> {
             DirectReturnRows.DsrClient direct = DirectReturnRows.DsrClient.of(script, DsrVariant.ALL.getFirst());
             direct.connect(CLIENT, TARGET);

@@ -32,7 +32,7 @@ class PersistentRetryTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(names = {"OTHER_TARGET", "THIRD_TARGET"})
-    void session_persistence_sends_a_retried_syn_to_the_most_recent_target(Role newTarget) {
+    void a_retried_syn_follows_the_latest_session_persistence_entry(Role newTarget) {
         run(Family.V4, script -> {
             openToSilentTarget(script);
             PoolRows.setPool(script, options(), newTarget);

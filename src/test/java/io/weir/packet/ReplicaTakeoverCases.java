@@ -80,10 +80,10 @@ abstract class ReplicaTakeoverCases extends ReplicasFixture {
         });
     }
 
-    /** A handover briefly needs a second slot, because the replica is stored before the local flow is removed. */
+    /** To hand a flow over, a node first stores a replica and then deletes its own record. That needs a free slot. */
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_full_flow_table_prevents_the_handover_of_a_flow_to_a_peer(Family family) {
+    void a_node_cannot_hand_a_flow_over_while_its_flow_table_is_full(Family family) {
         runWithReplicas(family, Row.DEFAULT_CAPACITY, (script, replicas) -> {
             script.configure(setup -> setup.withBuckets(1));
             script.handshake();

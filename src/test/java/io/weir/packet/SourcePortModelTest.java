@@ -256,7 +256,8 @@ class SourcePortModelTest extends PacketNamespaceTest {
 
         /** Lets 0.3 s pass, after which JUST_CLOSED connections count as CLOSED. */
         void advanceClock() {
-            // Stop the clock while any connection is CLOSED, because the model does not cover longer idle times.
+            // The model is accurate only for recently closed connections. So do not let a CLOSED connection age
+            // further.
             if (portOwners.values().stream().noneMatch(owner -> owner.stage == Stage.CLOSED)) {
                 path.tables().age(0.3);
                 portOwners.values().stream()

@@ -112,8 +112,7 @@ final class UdpRows {
                             script.configure(setup -> setup.withHighWatermark(3));
                             confirm(script, 5000);
                             confirm(script, 5001);
-                            // The two UDP flows above already fill half of the table, so a third is not stored as
-                            // established.
+                            // UDP has used up its quota of two flows, so the third flow is counted as TABLE_FULL.
                             Packet third = exchangeOnce(script, 5002);
                             script.fromClient(third)
                                     .withReason(Reason.TABLE_FULL)

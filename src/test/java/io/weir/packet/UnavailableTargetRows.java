@@ -173,8 +173,8 @@ final class UnavailableTargetRows {
                 Row.of("a target's packets on a direct connection with a client's port are not translated", script -> {
                             Packet syn = script.syn(CLIENT, VIP);
                             script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
-                            // The target sends data on a direct connection that has the same client port. Weir now
-                            // knows of the conflict.
+                            // The client also has a connection to this target that bypasses the VIP, from the same
+                            // port. The target now sends data on it.
                             Packet data = script.tcp(TARGET, CLIENT, ACK);
                             script.fromTarget(data).passed(Reason.NOT_SERVICE);
                             // The client retransmits its SYN. TARGET is the only target, so Weir has no other choice.

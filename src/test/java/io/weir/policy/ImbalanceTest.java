@@ -45,7 +45,7 @@ class ImbalanceTest {
     }
 
     @Test
-    void a_limit_on_total_resets_is_divided_proportionally_among_the_targets() {
+    void the_reset_limit_of_a_rebalance_is_divided_proportionally_among_the_targets() {
         assertThat(Imbalance.capTotal(new int[] {30, 0, 10}, 8)).containsExactly(6, 0, 2);
         assertThat(Imbalance.capTotal(new int[] {30, 0, 10}, 0)).containsExactly(0, 0, 0);
         assertThat(Imbalance.capTotal(new int[] {3, 0, 1}, 8)).containsExactly(3, 0, 1);

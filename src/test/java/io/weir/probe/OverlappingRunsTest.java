@@ -88,7 +88,7 @@ class OverlappingRunsTest implements HealthProber.Sink {
     }
 
     @Test
-    void turning_a_running_check_off_and_on_does_not_restart_it() {
+    void disabling_and_enabling_health_checks_does_not_start_a_second_concurrent_check() {
         watch(Type.TCP, SECOND);
         watch(Type.NONE, SECOND);
         watch(Type.TCP, SECOND);

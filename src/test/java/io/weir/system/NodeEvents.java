@@ -146,7 +146,7 @@ record NodeEvents(Site site, History history) {
             Node secondMaster = vrrp.backup();
             vrrp.claimAddresses(secondMaster);
             history.log(secondMaster + " takes the VIPs too");
-            // Force new ARP requests. Only secondMaster should answer them, because it announced the VIPs last.
+            // Make the hosts send new ARP requests. During a split brain, only the most recent master should answer.
             site.network
                     // The seed decides whether the servers or the clients send the ARP requests.
                     .neighbours(site.scenario.seed() % 2 == 0)

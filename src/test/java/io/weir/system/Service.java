@@ -157,7 +157,8 @@ record Service(int number, Set<Feature> features) {
 
     /** Whether the service's configuration lists its NAT source addresses explicitly. */
     boolean listsSourceAddresses() {
-        // Some IPv4/IPv6 setups need explicit source addresses too, because their default source does not fail over.
+        // With IPv4/IPv6 translation, Weir may default to the node's own address as the source. Connections would not
+        // survive a failover then, so those setups need an explicit address too.
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());
     }
 

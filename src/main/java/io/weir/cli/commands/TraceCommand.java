@@ -137,7 +137,7 @@ final class TraceCommand extends NodeCommand {
         // With direct server return, the packet's addresses do not show which target was chosen, so print the target.
         if (out.equals(in)
                 && packet.verdict().equals(Reason.Verdict.FORWARDED.text())
-                // A packet that awaits fragmentation looks like direct return, because it is not translated yet.
+                // Exclude packets that are about to be fragmented: they are unchanged only because NAT comes later.
                 && !packet.reason().equals(Optional.of(Reason.FRAGMENTED.text()))
                 // An ICMP error may be going to the client instead of the target.
                 && !packet.in().icmp()) {

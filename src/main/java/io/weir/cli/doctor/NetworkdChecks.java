@@ -74,7 +74,7 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> ifindexOf)
     private static boolean keepsAddress(String settings, IpAddress address) {
         String keepMode = values(settings, "KeepConfiguration").reduce("no", (_, later) -> later);
         return keepMode.matches("(?i)yes|true|on|1")
-                // "static" does not protect deprecated addresses (preferred_lft 0), such as Weir's IPv6 VIPs.
+                // KeepConfiguration=static does not keep Weir's IPv6 VIPs, because they have preferred_lft 0.
                 || (keepMode.equals("static") && address.family() == IpAddress.Family.V4)
                 || values(settings, "Address")
                         .map(value -> IpAddress.tryParse(value.replaceFirst("/.*", "")))

@@ -69,7 +69,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.of(() -> {
-            // Check the VIPs before the lock, so that the operator is told to move them before stopping the node.
+            // If the node is running, "move the VIPs" is more urgent advice than "stop the node", so check it first.
             if (!force && PinLock.holderPid(pinPath).isPresent()) {
                 requireNoVips();
             }

@@ -35,8 +35,8 @@ final class NetworkdDropIns {
     private final Map<Path, String> files = new TreeMap<>();
 
     /**
-     * Plans to empty the drop-in files from an earlier run of {@code weir setup}, so that networkd stops adding the old
-     * addresses.
+     * Finds the drop-in files of an earlier {@code weir setup}. They will be emptied, so that networkd stops adding the
+     * old addresses.
      */
     NetworkdDropIns(Path etc) {
         this.etc = etc;

@@ -47,7 +47,7 @@ public final class DrainWait {
     /** For each live peer, whether it takes part in cluster-wide drains. */
     private final Map<NodeId, Boolean> livePeers = new TreeMap<>();
 
-    /** For each peer that died or left, the time until which drains keep waiting for its connections. */
+    /** The peers that have died or left, each with the time at which this node stops waiting for its connections. */
     private final Map<NodeId, Long> departed = new TreeMap<>();
 
     private Set<NodeId> participants = Set.of();

@@ -137,7 +137,7 @@ final class FactStore {
     }
 
     /**
-     * Returns the keys of entries about targets that this node does not have. Such an entry expires soon, unless a peer
+     * Returns the keys of entries that will soon expire. An entry about an unknown target expires unless a peer
      * confirms that the target still exists.
      */
     List<FactKey> unconfirmed(long now) {

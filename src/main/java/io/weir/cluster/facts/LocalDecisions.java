@@ -171,7 +171,10 @@ final class LocalDecisions {
         return discarded;
     }
 
-    /** Returns this node's failed checks for targets that a peer assumes to be healthy without checking them. */
+    /**
+     * Finds targets that fail this node's checks, although a peer has shared an unverified "healthy" status. Returns
+     * the failed results, which must be sent again.
+     */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

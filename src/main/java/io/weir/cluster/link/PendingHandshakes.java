@@ -60,7 +60,7 @@ final class PendingHandshakes {
         List<Client> sameAddress = queue.stream()
                 .filter(other -> other.address.equals(client.address))
                 .toList();
-        // Real peers finish the handshake quickly, so the oldest connection is unlikely to be a peer.
+        // If the queue is full, evict the oldest handshake. Real peers finish quickly, so they are rarely affected.
         if (queue == unknown && sameAddress.size() >= LIMIT_PER_ADDRESS) {
             evicted = Optional.of(sameAddress.getFirst());
         } else if (queue.size() >= LIMIT) {

@@ -119,7 +119,7 @@ public record History(Map<String, Header> byId) {
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // Exception: if two nodes start a new cluster with different access lists, that is a real conflict.
+                // In a new cluster, differing access lists do count: each node may have been given its own lists.
                 .filter(winner -> chain.size() > 1 || !first.isFirstWithLists() || !winner.isFirstWithLists())
                 .anyMatch(winner -> first.baseHash().equals(winner.baseHash()));
     }

@@ -194,7 +194,7 @@ final class Draft {
     /** Converts an imported idle timeout to Weir's settings, capped at Weir's maximum. */
     static Map<String, String> idleTimeout(long millis) {
         Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));
-        // Reset idle connections only if Weir supports the full timeout, so that none is reset too early.
+        // If the timeout had to be shortened, do not reset idle connections, because the resets would come too early.
         if (millis <= ProxyOption.MAX_TIMEOUT_SECONDS * 1000L) {
             keys.put("on-idle", ":reset");
         }

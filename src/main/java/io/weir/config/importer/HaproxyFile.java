@@ -131,7 +131,7 @@ final class HaproxyFile {
         return switch (line.wordOr(action, "")) {
             case "server", "server-template", "dispatch" -> true;
             case "redirect" -> !statsPaths.contains(line.wordOr(action + 2, ""));
-            // Ignore 4xx responses, because a statistics-only section often has one as its catch-all.
+            // A rule that only returns a 4xx error is not a service. Statistics sections often have such a rule.
             case "return" ->
                 !line.wordOr(2, "").equals("status") || !line.wordOr(3, "").startsWith("4");
             default -> false;

@@ -126,7 +126,7 @@ final class ProxyText {
         Set<IpAddress> vips = Set.copyOf(addresses);
         Pool.servers(pools)
                 .filter(server -> !server.isNamed())
-                // Do not warn about servers behind IPv4/IPv6 translation: they never see the client's address.
+                // Skip servers that need IPv4/IPv6 translation, because they will still see this host's address.
                 .filter(server -> vips.stream().anyMatch(address -> server.mayServe(address.family())))
                 .filter(server ->
                         IpAddress.parse(server.host).isLoopback() || vips.contains(IpAddress.parse(server.host)))

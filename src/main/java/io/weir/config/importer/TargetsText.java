@@ -46,7 +46,7 @@ final class TargetsText {
         if (!common.containsKey("type") || differInContent) {
             common.keySet().retainAll(TIMING_KEYS);
         }
-        // Share :interval-ms and :timeout-ms only if all targets agree on both values.
+        // Move :interval-ms and :timeout-ms to the common check only if all targets agree on both values.
         if (!common.keySet().containsAll(TIMING_KEYS.subList(0, 2))) {
             common.keySet().removeAll(Set.copyOf(TIMING_KEYS.subList(0, 2)));
         }

@@ -43,7 +43,7 @@ record KeepalivedDraft(SetupRequest request, InterfacePlacement layout, Network 
         String command = Stream.concat(vips.stream(), gateways.stream())
                 .map(entry -> entry.address().toString())
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash -c '/usr/libexec/keepalived/weir-vips ", "'\""));
-        // With gateway addresses, the vrrp_sync_group tracks weir_ready. Without them, the VRRP instance must do so.
+        // keepalived must track the readiness script. Add it to the VRRP instance, unless a sync group tracks it.
         String tracked = (gateways.isEmpty() ? "        weir_ready\n" : "") + (isShared ? "        weir_vips\n" : "");
         String notify = Stream.of("master", "backup", "fault", "stop")
                 .map(state -> "    notify_" + state + " " + command + "\n")

@@ -47,7 +47,7 @@ final class FlowDecoder {
     }
 
     FlowRecord decode(StoredFlow stored) {
-        // IPv6 destinations are not cached, because the cache key has only a hash of their addresses.
+        // Cache only IPv4 destinations. An IPv6 address does not fit into the cache key, so keys could collide.
         Destination destination = stored.isIpv4Only() ? cachedDestination(stored) : destination(stored);
         return new FlowRecord(
                 destination.protocol(),

@@ -30,7 +30,10 @@ public final class ReplicaTargetScan implements AutoCloseable {
     private final BpfMaps maps;
     private final TargetTable targets;
 
-    /** The targets in this node's BPF map that had no replicated flows at the last scan. */
+    /**
+     * The targets in this node's BPF map that had no replicated flows at the last scan. Unlike the set of the peers'
+     * targets, this set has a bounded size.
+     */
     private Optional<Set<Endpoint>> unusedTargets = Optional.empty();
 
     private Optional<Thread> scan = Optional.empty();

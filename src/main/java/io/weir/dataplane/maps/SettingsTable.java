@@ -83,8 +83,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Sets the flow count at which the table is considered nearly full. Above this count, the data path frees timed-out
-     * flows early, and restricts new UDP and DSR flows.
+     * Sets the flow count at which the table is considered nearly full. The thresholds for early expiry, and for
+     * limiting UDP and DSR flows, are derived from it.
      */
     public void writeHighWatermark(int flows) {
         write(Settings.HIGH_WATERMARK, flows);

@@ -33,8 +33,8 @@ final class HealthFold {
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.hasStatus(target, Status.UNKNOWN);
             Event.HealthChanged.Result result = change.orElse(null);
-            // A null result means that the checks have stopped, so forget the target's health. Keep the status UNKNOWN,
-            // so that a target that is added again still has to pass its first check.
+            // A null result means that the checks have stopped, so forget the target's health. If the target was never
+            // checked, remember that, so that it still needs a check if it is added again.
             if (result == null && !isUnchecked) {
                 local.remove(target);
                 localFaults.remove(target);
@@ -154,7 +154,7 @@ final class HealthFold {
 
     /** Whether the target is confirmed unhealthy. A peer's unverified report does not count. */
     private static boolean isDown(@Nullable HealthStatus health, UnhealthyOrigin origin) {
-        // Ignore unverified reports, or a peer's false alarm would put a healthy target into slow start.
+        // If a peer's false alarm counted as an outage, the target would go through slow start afterwards.
         return origin == UnhealthyOrigin.NONE && health != null && health.status() == Status.UNHEALTHY;
     }
 }

@@ -122,8 +122,8 @@ final class Reconciliation {
                 state = apply(state, fact, now);
             }
         }
-        // Peers are sent only the changes made after reset(). That excludes the changes above, which came from peers or
-        // from disk.
+        // Start tracking changes from here. The events above came from peers or from disk, and must not be sent back to
+        // the peers.
         peerUpdates.reset(state.conditions());
         for (Fact fact : facts) {
             if (!(fact instanceof Event.ExternalFact)) {
@@ -309,7 +309,7 @@ final class Reconciliation {
     /** Combines the errors from attaching to interfaces into one exception. */
     private Optional<DataplaneException> commandFailure(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()
-                // Ignore attach errors on reply-only interfaces, because Weir can also translate replies at egress.
+                // A failure to attach to a server-side interface is not fatal: replies are then translated at egress.
                 .filter(error -> !plan.orElseThrow().hooks().isOnlyForReplies(state, error.getKey()))
                 .map(Map.Entry::getValue)
                 .reduce((first, second) -> first + "; " + second)

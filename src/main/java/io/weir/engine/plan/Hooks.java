@@ -92,7 +92,7 @@ public record Hooks(Set<String> replies) {
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // A target such as 127.0.0.1 needs Weir on lo only for IPv4/IPv6 translation. Its flows never fail over.
+        // For a loopback target such as 127.0.0.1, attach to lo only if IPv4/IPv6 translation is in use.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }

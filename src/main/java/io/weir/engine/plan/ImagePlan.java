@@ -40,7 +40,7 @@ public record ImagePlan(
         return basis == State.INITIAL;
     }
 
-    /** Whether this plan has been written to the BPF maps. If so, the maps use no ids outside {@link #ids}. */
+    /** Whether this plan has been written to the BPF maps. If so, {@link #ids} lists all ids that are in use. */
     boolean isInstalled(Image installed) {
         return !isRecovered()
                 && installed.targets() == image.targets()

@@ -109,7 +109,8 @@ record FirewallEvaluator(Map<String, List<JsonNode>> rules, FirewallPacket packe
             return Optional.empty();
         }
         if (matches == FirewallMatch.MAYBE) {
-            // It is unknown whether the rule matches. Continue only if a match would give the expected outcome anyway.
+            // The rule may or may not match. If a match would give the expected outcome, go on to check the remaining
+            // rules. Otherwise the result is uncertain.
             return outcome == expected ? Optional.empty() : Optional.of(Outcome.UNSURE);
         }
         return Optional.of(outcome);

@@ -171,7 +171,8 @@ public final class HostWatch implements AutoCloseable {
         Set<IpAddress> local = host.addresses();
         for (Endpoint target : targets) {
             if (local.contains(target.address()) && !target.address().isLoopback()) {
-                // Attach to lo for a local target. After a failover, its replies to inherited flows arrive there.
+                // A local target replies through lo. Weir must attach there to translate the replies of flows that it
+                // has taken over from a peer.
                 paths.putIfAbsent(target, Sysctls.LOOPBACK);
             }
         }

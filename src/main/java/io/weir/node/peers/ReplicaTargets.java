@@ -36,8 +36,8 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
         tcpByProxy(flows)
                 .forEach((name, proxyFlows) -> snapshot.proxy(name)
                         .map(Snapshot.ProxyStatus::proxy)
-                        // Skip proxies with :on-unhealthy :reset. They would treat a target that only the peer has
-                        // configured as failed, and reset its connections.
+                        // Skip proxies with :on-unhealthy :reset, because they would reset the connections to any
+                        // target that is missing from the local configuration.
                         .filter(proxy -> proxy.option(ProxyOption.ON_UNHEALTHY) != OnUnhealthy.RESET)
                         .ifPresent(proxy -> addTargets(proxy, proxyFlows, targets)));
         report(targets);

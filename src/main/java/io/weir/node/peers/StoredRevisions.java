@@ -104,7 +104,7 @@ public record StoredRevisions(
             }
             Revision plain = firstRevision(local, file);
             Desired desired = read(plain, local.settings(), listDir, Map.of());
-            // Do not record which node read the access lists, because all nodes must build an identical revision.
+            // Embed the access lists without an author or time, so that every node builds the same first revision.
             List<StoredList> stored = StoredList.usedBy(desired).values().stream()
                     .map(StoredList::of)
                     .toList();

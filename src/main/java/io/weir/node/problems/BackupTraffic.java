@@ -100,8 +100,8 @@ public final class BackupTraffic {
                 shared.add(key.target());
             }
         });
-        // Ignore targets that also get legitimate traffic from this node, because packets are counted per target and
-        // not per VIP.
+        // Packets are counted per target. If a target also serves a VIP that this host holds, its packets are no
+        // evidence of misrouted traffic, so ignore that target.
         targets.removeAll(shared);
         Map<Integer, Long> packetsNow = new HashMap<>();
         counts.targets(targets).forEach((target, traffic) -> {

@@ -33,7 +33,7 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
         }
         // Detect a failed target. Normally it drops out of its group, so hasSameTargets() is false.
         if (!current.get().hasSameTargets(groups)
-                // If all targets have failed, they all stay in the group as a last resort. Detect that case too.
+                // If all targets fail, the group keeps them as a last resort, but with temporary weights.
                 || current.get().temporaryWeight().isPresent()) {
             return Optional.of("a target has failed, or was drained, added or removed");
         }

@@ -83,7 +83,7 @@ public final class ReloadRecord {
 
     /** Saves a copy of the configuration file, to detect later edits. */
     public void recordNodeFile(Desired content) {
-        // A copy is needed only with :revisions, because the running configuration then differs from the file.
+        // Without :revisions, the running configuration already shows what the file contained.
         if (content.settings().revisions()) {
             write(nodeFile(file), List.of(ConfigText.compact(content)));
         }

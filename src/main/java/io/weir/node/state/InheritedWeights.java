@@ -79,8 +79,8 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
     }
 
     /**
-     * Finds the targets that have no slots in the inherited Maglev tables. They may have failed or been drained, so
-     * this method returns a health check for each, which tells the two cases apart.
+     * Finds the targets that are missing from the inherited Maglev tables, although no saved state explains it. Returns
+     * a health check for each, to tell failed targets from drained ones.
      */
     private Map<ProxyTarget, Probe> targetsWithoutSlots(Function<String, List<IpAddress>> addresses) {
         Observed names = Observed.EMPTY.withNames(desired.proxies().stream()

@@ -25,7 +25,7 @@ class CheckHasProxiesTest {
             {:proxies []}                                                                           | false
             {:proxies [] :settings {:revisions true}}                                               | true
             """)
-    void a_file_counts_as_configured_if_it_has_proxies_or_enables_revisions(String text, String expected) {
+    void the_check_command_reports_whether_a_node_has_anything_to_serve(String text, String expected) {
         services.files.put("node.edn", ConfigFile.parse(text, "node.edn"));
 
         assertThat(check("node.edn")).isEqualTo(ExitCode.DONE);

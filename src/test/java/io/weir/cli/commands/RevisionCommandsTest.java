@@ -177,7 +177,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
         "undrain 10.0.0.9:80,              1",
         "drain 10.0.0.9:80,                1"
     })
-    void an_option_lets_a_command_succeed_when_its_change_is_already_in_effect(String command, int exitCode) {
+    void idempotent_mode_accepts_a_change_that_is_already_in_effect(String command, int exitCode) {
         assertThat(run("drain", "10.0.0.1:8080")).isEqualTo(ExitCode.DONE);
 
         assertThat(run(command.split(" "))).isEqualTo(ExitCode.FAILED);

@@ -51,7 +51,7 @@ class DistributionFilesTest {
     }
 
     @Test
-    void setup_ignores_comments_in_keepalived_conf_when_it_creates_networkd_drop_ins() {
+    void setup_ignores_commented_out_interfaces_in_keepalived_conf() {
         NetworkdDropIns dropIns = new NetworkdDropIns(root.resolve("etc"));
         dropIns.keepAddressesOf("""
                 vrrp_instance clients {

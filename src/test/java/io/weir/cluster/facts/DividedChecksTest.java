@@ -154,7 +154,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void the_first_healthy_result_from_a_peer_does_not_override_a_failed_local_check() {
+    void an_unverified_healthy_report_from_a_peer_does_not_override_a_failed_local_check() {
         FactExchange exchange = exchange(SHARED_CHECKS);
         exchange.onDecisions(List.of(new Decision.Checked(TARGET, false, "timeout")), at(1));
         exchange.onFrame(

@@ -30,7 +30,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void drains_from_peers_are_relayed_but_not_applied_if_drain_sharing_is_off() {
+    void a_node_with_drain_sharing_disabled_forwards_drain_messages_without_applying_them() {
         FactExchange exchange = exchange(new Sync(true, true, false, true, OptionalInt.empty()));
         exchange.onDecisions(List.of(new Decision.Drained(TARGET, TIMEOUT)), at(5));
         assertThat(gossiped).isEmpty();

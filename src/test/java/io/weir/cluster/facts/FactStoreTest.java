@@ -45,7 +45,7 @@ class FactStoreTest {
     }
 
     @Test
-    void the_state_of_an_unconfigured_target_is_relayed_for_a_while_and_then_deleted() {
+    void a_report_about_an_unknown_target_is_passed_on_to_peers_until_it_expires() {
         store.put(KEY, DOWN, 0, 0);
         store.sweep(STALE_MS - 1);
         assertThat(store.inBuckets(-1, STALE_MS - 1)).containsExactly(new AgedFact(KEY, DOWN, STALE_MS - 1));
@@ -96,7 +96,7 @@ class FactStoreTest {
     }
 
     @Test
-    void the_state_of_an_unknown_target_is_kept_until_the_target_is_configured() {
+    void a_health_report_that_arrives_early_is_applied_once_its_target_is_configured() {
         // The health report arrives before its target is configured.
         store.put(KEY, DOWN, 0, 0);
 
@@ -105,7 +105,7 @@ class FactStoreTest {
     }
 
     @Test
-    void a_full_store_still_accepts_the_health_state_of_a_configured_target() {
+    void reports_about_unknown_targets_cannot_crowd_out_reports_about_configured_targets() {
         for (int i = 1; i <= FactStore.UNCONFIGURED_LIMIT; i++) {
             assertThat(store.put(key(i), DOWN, 0, 0)).isEqualTo(Outcome.CHANGED);
         }

@@ -68,7 +68,7 @@ class HistoryTest {
     }
 
     @Test
-    void nodes_of_a_new_cluster_conflict_if_they_start_with_different_access_lists() {
+    void different_access_lists_on_the_nodes_of_a_new_cluster_are_reported_as_a_conflict() {
         Header withoutList = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
@@ -85,7 +85,7 @@ class HistoryTest {
      * can create different revisions from the same file. That difference must not count as a conflict.
      */
     @Test
-    void initial_revisions_with_and_without_embedded_access_lists_do_not_conflict() {
+    void adding_access_lists_to_the_first_revision_does_not_cause_a_conflict() {
         for (String file : List.of("text\n", "text")) {
             for (long time : List.of(1L, 9L)) {
                 Header withoutList = revision(Optional.empty(), time, file);

@@ -29,7 +29,7 @@ final class IneffectiveSettingsTest {
         :listen {:port 80 :protocols [:udp]} :retries 1      | proxies[0].retries: does nothing in a proxy that does not listen on TCP
         :listen {:port 80 :protocols [:udp]} :health-check {} | accepts only UDP, but its targets are checked by TCP on the same port
         """)
-    void an_ineffective_proxy_key_causes_a_warning(String keys, String warning) {
+    void a_proxy_option_that_has_no_effect_causes_a_warning(String keys, String warning) {
         assertThat(ConfigFile.read("{:proxies [{:name \"p\" :default-target \"10.0.0.1:80\" " + keys + "}]}", "web.edn")
                         .warnings())
                 .singleElement()

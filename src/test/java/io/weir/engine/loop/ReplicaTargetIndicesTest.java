@@ -74,7 +74,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void a_target_learned_from_a_peer_keeps_its_index_when_it_is_configured_locally() {
+    void a_target_keeps_its_map_index_when_it_changes_from_replicated_to_locally_configured() {
         storeReplica();
         apply(PEER_TARGET);
         storeReplica();

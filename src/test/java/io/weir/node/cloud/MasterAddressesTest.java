@@ -60,14 +60,14 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_node_that_is_both_master_and_backup_claims_only_the_vips_on_its_interfaces() {
+    void a_node_with_mixed_vrrp_roles_requests_cloud_routes_only_for_its_assigned_vips() {
         isVrrpRunning = true;
         roles = Map.of("one", new Master(1), "other", new Backup(1));
         assertThat(claimedAddresses(FIFO_SETTING)).containsExactly(ASSIGNED_VIP);
     }
 
     @Test
-    void a_node_with_an_unknown_vrrp_role_claims_only_the_vips_on_its_interfaces() {
+    void a_node_with_an_unknown_vrrp_role_requests_cloud_routes_only_for_its_assigned_vips() {
         assertThat(claimedAddresses(":cluster {:enabled true}")).containsExactly(ASSIGNED_VIP);
         isVrrpRunning = true;
         assertThat(claimedAddresses("")).containsExactly(ASSIGNED_VIP);

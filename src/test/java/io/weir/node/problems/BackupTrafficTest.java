@@ -88,7 +88,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void a_node_that_is_both_master_and_backup_warns_about_misdirected_traffic() {
+    void an_active_active_node_warns_about_traffic_for_a_vip_that_it_does_not_hold() {
         // The node is master of VRRP instance "a" and backup of "b". Simulate traffic to two VIPs that are not assigned
         // to this host.
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));

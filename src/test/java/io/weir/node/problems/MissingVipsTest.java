@@ -94,7 +94,7 @@ class MissingVipsTest {
 
     /** The node is master of one VRRP instance and backup of another, so it is not expected to hold every VIP. */
     @Test
-    void a_node_with_mixed_vrrp_roles_reports_only_the_VIPs_that_it_has_lost() {
+    void an_active_active_node_reports_a_missing_vip_only_if_it_had_the_vip_before() {
         Map<String, VipRole> roles = Map.of("a", MASTER, "b", BACKUP);
         assertThat(poll(WITH_VRRP, roles, host(ROUTED_VIP))).isEmpty();
         assertThat(poll(WITH_VRRP, roles, host())).containsExactly(ROUTED_VIP + " unready");

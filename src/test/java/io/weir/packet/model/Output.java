@@ -39,7 +39,8 @@ final class Output {
      * <p>The model assumes that this host does not have the VIP. The real BPF program checks that.
      */
     static boolean isLeftToPeer(Hook hook, ParsedPacket packet, Flow flow) {
-        // If a local server replies through a gateway, Weir assumes that the gateway is the peer that owns the flow.
+        // Plain NAT requires the load balancer to be the server's gateway. So a reply that goes to a gateway will reach
+        // the peer.
         return hook == Hook.EGRESS
                 && flow.state == State.SHADOWED
                 && packet.source.equals(Role.LOCAL_TARGET.address(packet.family))

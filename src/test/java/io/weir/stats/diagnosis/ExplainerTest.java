@@ -156,7 +156,7 @@ class ExplainerTest {
             192.0.2.80  | :source-addresses ["192.0.2.80"]                                | is the same on all nodes
             192.0.2.251 | :source-networks ["10.9.0.0/28"]                                | end when routers send them to another node
             """)
-    void the_failover_explanation_depends_on_the_source_address(String source, String settings, String text) {
+    void the_explain_command_says_whether_a_source_address_survives_a_failover(String source, String settings, String text) {
         assertThat(new Node(FULL_NAT, BGP + CLUSTER + settings).explain("failover", TCP, CLIENT, Choice.HASH, source))
                 .singleElement()
                 .asString()
@@ -170,7 +170,7 @@ class ExplainerTest {
         assertThat(new Node(FULL_NAT, BGP + ROUTED).explain("failover", TCP)).isEmpty();
         assertThat(new Node("", BGP + CLUSTER + ROUTED).explain("failover", TCP))
                 .isEmpty();
-        // Per-datagram UDP flows are not replicated, so a failover does not affect them.
+        // Per-datagram UDP has no connections to preserve, so failover is not mentioned.
         Node perDatagram = new Node(PER_DATAGRAM, BGP + CLUSTER + ROUTED);
         assertThat(perDatagram.explain("failover", UDP)).isEmpty();
         assertThat(perDatagram.explain("failover", TCP)).hasSize(1);
