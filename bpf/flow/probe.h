@@ -65,7 +65,7 @@ static __always_inline bool probe_if_due(__u32 id, struct flow *flow, const stru
 {
 	__u32 left = flow->probes & PROBES_LEFT;
 
-	/* Send at most one probe per second, even if the expiry timer runs more often. */
+	/* Each further probe requires one more second of idle time, so that the probes are spread out. */
 	if (!left || elapsed(flow->seen, jiffies()) < (PROBE_TRIES + 1 - left) * settings->hz)
 		return false;
 	flow->probes--;

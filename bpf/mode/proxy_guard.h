@@ -190,8 +190,8 @@ __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch
 	if (entry->flow.state == FLOW_SHADOWED)
 		return !(flags & TCP_RST) && shadow_awaits_reply(entry, settings);
 	/*
-	 * This flow was admitted while the table was full, so it has no normal TCP state tracking. Record the client's
-	 * FIN or RST here instead.
+	 * Flows that were admitted while the table was full have no normal TCP state tracking. Record the client's FIN
+	 * or RST here instead.
 	 */
 	if (flags & (TCP_FIN | TCP_RST)) {
 		entry_apply(entry, ON_FLAGS, flags & TCP_RST ? FLOW_RESET : FLOW_FIN_CLIENT);

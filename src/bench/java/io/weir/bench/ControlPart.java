@@ -62,7 +62,9 @@ record ControlPart(ControlBenchmark benchmark, Optional<Baseline> baseline, Opti
             rowsBySize.put(size, measured);
             for (int i = 0; i < measured.size(); i++) {
                 Row row = measured.get(i);
-                if (size % 10 == 0 && rowsBySize.containsKey(size / 10) && row.unit().equals("s")) {
+                if (size % 10 == 0
+                        && rowsBySize.containsKey(size / 10)
+                        && row.unit().equals("s")) {
                     double growth =
                             row.median(WEIR) / rowsBySize.get(size / 10).get(i).median(WEIR);
                     row = row.withGoal(Goal.atMost("weir / a tenth of the size", growth, MAX_GROWTH));

@@ -14,7 +14,6 @@ import io.weir.model.Target;
 import io.weir.policy.Weights;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -214,13 +213,10 @@ public record Snapshot(
         Set<Endpoint> found = new TreeSet<>();
         for (ProxyStatus status : proxies) {
             if (proxy.isEmpty() || proxy.get().equals(status.proxy().name())) {
-                Iterator<Group> groups = status.proxy().groups().iterator();
-                status.groups().forEach(targets -> {
-                    Group group = groups.next();
-                    targets.stream()
-                            .filter(target -> hasName(name, group, target))
-                            .forEach(target -> target.endpoint().ifPresent(found::add));
-                });
+                GroupStatus.of(status)
+                        .forEach(group -> group.targets().stream()
+                                .filter(target -> hasName(name, group.group(), target))
+                                .forEach(target -> target.endpoint().ifPresent(found::add)));
             }
         }
         return List.copyOf(found);

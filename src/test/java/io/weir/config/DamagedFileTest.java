@@ -39,7 +39,7 @@ class DamagedFileTest {
     }
 
     @Test
-    void an_invalid_address_elsewhere_in_the_file_does_not_hide_the_admin_api_settings() {
+    void an_invalid_bind_address_does_not_hide_the_admin_api_port_and_key() {
         NodeLocation location = DamagedFile.location(FILE.replace("\"192.0.2.1\"", "true"));
         assertThat(location.adminApi().port()).isEqualTo(9000);
         assertThat(location.adminApi().apiKey()).contains("correct-{horse");

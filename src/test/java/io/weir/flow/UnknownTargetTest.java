@@ -32,7 +32,7 @@ class UnknownTargetTest {
     }
 
     @Test
-    void the_backup_is_not_ready_while_any_flow_uses_a_target_that_it_lacks() {
+    void the_backup_cannot_take_over_while_it_lacks_the_target_of_a_flow() {
         master.close(2);
         assertThat(canTakeOver()).isFalse();
         master.close(3);
@@ -40,14 +40,14 @@ class UnknownTargetTest {
     }
 
     @Test
-    void the_backup_is_ready_when_it_has_the_targets_of_all_flows() {
+    void the_backup_can_take_over_when_it_has_the_targets_of_all_flows() {
         master.open(2);
         master.open(3);
         assertThat(canTakeOver()).isTrue();
     }
 
     @Test
-    void the_backup_becomes_ready_when_a_reload_adds_the_target_that_it_lacked() {
+    void the_backup_can_take_over_once_a_reload_adds_the_target_that_it_lacked() {
         backup.exchange.onConfigured();
         assertThat(canTakeOver()).isFalse();
         backup.tables.unknownTarget = Optional.empty();

@@ -53,7 +53,7 @@ class VipMovesTest {
      * connections, the old master sends TCP keepalives.
      */
     @Test
-    void the_old_master_sends_one_round_of_keepalives_after_losing_the_vip() {
+    void the_old_master_schedules_keepalives_once_after_losing_the_vip() {
         int probesBefore = oldMaster.tables.probeRequests;
         setAddresses(oldMaster);
         nodes.run(VipMoves.DELAY.minus(SETTLE_TIME));
@@ -74,7 +74,7 @@ class VipMovesTest {
         nodes.run(Duration.ofSeconds(4));
         oldMaster.receivePacket(1);
         nodes.run(Duration.ofSeconds(10));
-        // 2. Flow 0 now has two owners, because a node does not give up a flow that was active in the last 2 s.
+        // 2. Flow 0 now has two owners. Its packet came so soon after the takeover that the new master kept the flow.
         assertThat(oldMaster.tables.own).containsOnlyKeys(LockstepCluster.key(0), LockstepCluster.key(1));
         assertThat(newMaster.tables.own).containsOnlyKeys(LockstepCluster.key(0));
 

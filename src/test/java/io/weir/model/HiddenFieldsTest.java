@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.CompiledClass;
 import io.weir.config.ConfigFile;
-import io.weir.engine.BackupMarks;
+import io.weir.engine.GroupStatus;
 import io.weir.engine.Snapshot;
 import io.weir.probe.Probe;
 import io.weir.stats.Connections;
@@ -144,7 +144,7 @@ class HiddenFieldsTest {
                                 && !type.name().equals(list))
                         .map(CompiledClass::name))
                 .isNotEmpty()
-                .isSubsetOf(Stream.concat(CREATORS.keySet().stream(), Stream.of(BackupMarks.class))
+                .isSubsetOf(Stream.concat(CREATORS.keySet().stream(), Stream.of(GroupStatus.class))
                         .map(Class::getName)
                         .toList());
     }

@@ -1,20 +1,19 @@
 package io.weir.probe;
 
+import static io.weir.probe.ProberSimulation.failed;
+import static io.weir.probe.ProberSimulation.passed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
 import io.weir.model.HealthCheck.Type;
 import io.weir.model.ProxyTarget;
-import io.weir.policy.HealthTrack;
 import io.weir.policy.HealthTrack.Status;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -29,82 +28,7 @@ class HealthProberTest {
     private static final ProxyTarget TARGET = new ProxyTarget("web", Endpoint.parse("10.0.0.1:80"));
     private static final ProxyTarget OTHER = new ProxyTarget("web", Endpoint.parse("10.0.0.2:80"));
 
-    private final Simulation simulation = new Simulation(new Random(7));
-
-    /** Simulates the prober's clock and targets, and records what the prober reports. Times are in milliseconds. */
-    private static final class Simulation implements HealthProber.Sink {
-
-        private record ScheduledTask(long timeMs, Runnable action) {}
-
-        private record Change(ProxyTarget target, Status status, long timeMs) {}
-
-        private final PriorityQueue<ScheduledTask> pending =
-                new PriorityQueue<>((a, b) -> Long.compare(a.timeMs, b.timeMs));
-        private final Map<Endpoint, CheckResult> nextResults = new HashMap<>();
-        private final List<Change> changes = new ArrayList<>();
-        private final List<CheckResult> results = new ArrayList<>();
-        private final List<Long> checkTimes = new ArrayList<>();
-        private final HealthProber prober;
-        private long nowMs = 1_000_000;
-
-        Simulation(Random random) {
-            prober = new HealthProber(this, this::check, () -> nowMs * NANOS_PER_MILLI, random);
-        }
-
-        /**
-         * Simulates one health check. A TIMEOUT result arrives when the check's timeout has passed. Other results
-         * arrive at once.
-         */
-        private CompletableFuture<CheckResult> check(Probe probe) {
-            CheckResult result = nextResults.getOrDefault(probe.target(), passed());
-            boolean timesOut = result instanceof CheckResult.Failed failed && failed.error() == CheckError.TIMEOUT;
-            CompletableFuture<CheckResult> future = new CompletableFuture<>();
-            checkTimes.add(nowMs);
-            pending.add(new ScheduledTask(
-                    nowMs + (timesOut ? probe.check().timeout().toMillis() : 1), () -> future.complete(result)));
-            return future;
-        }
-
-        void advance(long millis) {
-            for (long end = nowMs + millis; nowMs < end; nowMs++) {
-                while (!pending.isEmpty() && pending.peek().timeMs <= nowMs) {
-                    pending.remove().action.run();
-                }
-                synchronized (prober) {
-                    prober.runner.runOnce();
-                }
-            }
-        }
-
-        void setResult(ProxyTarget target, CheckResult result) {
-            nextResults.put(target.endpoint(), result);
-        }
-
-        List<Status> statuses(ProxyTarget target) {
-            return changes.stream()
-                    .filter(change -> change.target.equals(target))
-                    .map(Change::status)
-                    .toList();
-        }
-
-        @Override
-        public void onResult(ProxyTarget target, CheckResult result) {
-            results.add(result);
-        }
-
-        @Override
-        public void onChange(ProxyTarget target, HealthTrack track) {
-            changes.add(new Change(target, track.status(), nowMs));
-        }
-    }
-
-    private static CheckResult passed() {
-        return new CheckResult.Passed(Duration.ofMillis(1), "connected");
-    }
-
-    private static CheckResult failed(CheckError error) {
-        return new CheckResult.Failed(error, Duration.ofMillis(1), error.word());
-    }
+    private final ProberSimulation simulation = new ProberSimulation(new Random(7));
 
     private static HealthCheck check(
             Type type, int intervalMs, int timeoutMs, int healthyThreshold, int unhealthyThreshold) {
@@ -136,7 +60,7 @@ class HealthProberTest {
         // The prober must detect the dead target within (interval * threshold + timeout) milliseconds.
         Random random = new Random(intervalMs + threshold);
         for (int round = 0; round < 40; round++) {
-            Simulation fresh = new Simulation(random);
+            ProberSimulation fresh = new ProberSimulation(random);
             fresh.prober.setTargets(
                     twoProbes(check(Type.TCP, intervalMs, timeoutMs, 2, threshold)), Set.of(), _ -> Status.UNKNOWN);
             fresh.advance(3L * intervalMs + random.nextInt(intervalMs));
@@ -145,7 +69,7 @@ class HealthProberTest {
             fresh.advance((long) intervalMs * threshold + timeoutMs + 2);
 
             assertThat(fresh.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.UNHEALTHY);
-            assertThat(fresh.changes.getLast().timeMs - failedAt)
+            assertThat(fresh.changes.getLast().timeMs() - failedAt)
                     .isLessThanOrEqualTo((long) intervalMs * threshold + timeoutMs);
             assertThat(fresh.statuses(OTHER)).containsExactly(Status.HEALTHY);
         }
@@ -211,8 +135,7 @@ class HealthProberTest {
 
     @ParameterizedTest
     @CsvSource({"TIMEOUT, true", "NO_ROUTE, true", "TIMEOUT, false"})
-    void an_unanswered_health_check_is_retried_once_after_a_local_link_outage(
-            CheckError error, boolean isTargetUp) {
+    void an_unanswered_health_check_is_retried_once_after_a_local_link_outage(CheckError error, boolean isTargetUp) {
         simulation.setResult(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
         simulation.prober.setTargets(oneProbe(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);
         simulation.advance(5000);

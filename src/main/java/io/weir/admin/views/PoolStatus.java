@@ -3,39 +3,37 @@ package io.weir.admin.views;
 
 import io.weir.admin.ManagedNode;
 import io.weir.admin.views.TargetViews.ReasonKind;
-import io.weir.engine.BackupMarks;
 import io.weir.engine.GroupName;
+import io.weir.engine.GroupStatus;
 import io.weir.engine.Snapshot.ProxyStatus;
-import io.weir.engine.Snapshot.RouteStatus;
-import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.model.ControlPlane.Algorithm;
-import io.weir.model.Group;
 import io.weir.model.Plural;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
+import io.weir.model.SniRoute;
+import io.weir.model.SourceRoute;
 import io.weir.policy.Exclusion;
 import io.weir.policy.Weights;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 
 /** Explains the effective weights in one target group: either a proxy's default group or a route's group. */
-record PoolStatus(Proxy proxy, GroupName name, Group group, List<TargetStatus> targets, ManagedNode node) {
+record PoolStatus(Proxy proxy, GroupName name, GroupStatus status, ManagedNode node) {
 
     static List<PoolStatus> of(ProxyStatus status, ManagedNode node) {
         Proxy proxy = status.proxy();
         List<PoolStatus> pools = new ArrayList<>();
-        pools.add(new PoolStatus(
-                proxy, new GroupName(proxy.name(), Optional.empty()), proxy.defaultGroup(), status.targets(), node));
-        for (RouteStatus route : status.routes()) {
-            GroupName name =
-                    new GroupName(proxy.name(), Optional.of(route.route().source()));
-            pools.add(new PoolStatus(proxy, name, route.route().group(), route.targets(), node));
+        Iterator<GroupStatus> groups = GroupStatus.of(status).iterator();
+        pools.add(new PoolStatus(proxy, new GroupName(proxy.name(), Optional.empty()), groups.next(), node));
+        for (SourceRoute route : proxy.sourceRoutes()) {
+            GroupName name = new GroupName(proxy.name(), Optional.of(route.source()));
+            pools.add(new PoolStatus(proxy, name, groups.next(), node));
         }
-        for (SniRouteStatus route : status.sniRoutes()) {
-            GroupName name = GroupName.of(proxy.name(), route.route());
-            pools.add(new PoolStatus(proxy, name, route.route().group(), route.targets(), node));
+        for (SniRoute route : proxy.sniRoutes()) {
+            pools.add(new PoolStatus(proxy, GroupName.of(proxy.name(), route), groups.next(), node));
         }
         return pools;
     }
@@ -44,10 +42,6 @@ record PoolStatus(Proxy proxy, GroupName name, Group group, List<TargetStatus> t
         return target.endpoint().isPresent()
                 ? target.endpoint().get().toString()
                 : target.target().destination().text();
-    }
-
-    boolean isBackup(TargetStatus target) {
-        return BackupMarks.isBackup(group, targets, target);
     }
 
     ReasonKind kind(Weights.Reason reason) {
@@ -88,7 +82,7 @@ record PoolStatus(Proxy proxy, GroupName name, Group group, List<TargetStatus> t
                 ? "round robin"
                 : target.reason().text();
         if (!(target.reason() instanceof Weights.Reason.Excluded excluded)) {
-            return isBackup(target) ? "backup, serving; " + text : text;
+            return status.isBackup(target) ? "backup, serving; " + text : text;
         }
         boolean keepsClients = proxy.option(ProxyOption.STORED_PERSISTENCE).isPresent()
                 && !excluded.isLast()

@@ -59,7 +59,8 @@ public final class PoolViews {
         snapshot.proxies().forEach(proxy -> pools.addAll(PoolStatus.of(proxy, node)));
         return MappedList.of(pools, pool -> {
             GroupName name = pool.name();
-            var targets = MappedList.of(pool.targets(), target -> view(pool, target, snapshot.conditions(), traffic));
+            var targets = MappedList.of(
+                    pool.status().targets(), target -> view(pool, target, snapshot.conditions(), traffic));
             return new PoolView(name.proxy(), name.route().map(Source::text), name.serverName(), targets);
         });
     }
@@ -79,7 +80,7 @@ public final class PoolViews {
         int limit = pool.node().load().limit(target.index());
         return new PoolTargetView(
                 PoolStatus.id(target),
-                pool.group().options(target.target()).name(),
+                pool.status().group().options(target.target()).name(),
                 TargetSource.of(target.target().destination()).map(TargetSource::text),
                 health == null ? HealthTrack.Status.UNKNOWN : health.status(),
                 Optional.ofNullable(forced),

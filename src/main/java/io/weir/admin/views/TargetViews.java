@@ -154,7 +154,7 @@ public final class TargetViews {
     public static HealthView health(ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health, ManagedNode node) {
         List<TargetHealthView> targets = new ArrayList<>();
         for (PoolStatus pool : PoolStatus.of(proxy, node)) {
-            pool.targets().forEach(target -> targets.add(view(pool, target, health)));
+            pool.status().targets().forEach(target -> targets.add(view(pool, target, health)));
         }
         List<Integer> original = MappedList.of(targets, TargetHealthView::originalWeight);
         List<Integer> effective = MappedList.of(targets, TargetHealthView::effectiveWeight);
@@ -174,7 +174,7 @@ public final class TargetViews {
         return new TargetHealthView(
                 PoolStatus.id(status),
                 status.target().destination().text(),
-                pool.group().options(status.target()).name(),
+                pool.status().group().options(status.target()).name(),
                 name.route().map(Source::text),
                 name.serverName(),
                 report.map(TargetHealth::status).orElse(HealthTrack.Status.UNKNOWN),
@@ -189,7 +189,7 @@ public final class TargetViews {
                 pool.reason(status, open, limit),
                 pool.kind(status.reason()),
                 cause(status.reason()),
-                pool.isBackup(status),
+                pool.status().isBackup(status),
                 limit > 0 ? Optional.of(open) : Optional.empty(),
                 limit > 0 ? Optional.of(limit) : Optional.empty(),
                 TargetSource.of(status.target().destination()).isPresent(),

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.engine.facts;
 
-import io.weir.engine.BackupMarks;
+import io.weir.engine.GroupStatus;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.TargetStatus;
-import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.ProxyTarget;
@@ -15,7 +14,6 @@ import io.weir.policy.Weights;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,20 +59,19 @@ public final class Failovers {
                     .forEach(this::endDrain);
             return;
         }
-        Iterator<Group> groups = proxy.groups().iterator();
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
-        status.groups().forEach(targets -> classify(proxy.name(), groups.next(), targets, needed, replaced));
+        GroupStatus.of(status).forEach(group -> classify(proxy.name(), group, needed, replaced));
         // End a primary target's drain if it is needed again. Keep the drain if another group still uses a backup
         // instead.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::endDrain);
         replaced.stream().filter(this::isConfirmedDown).forEach(this::startDrain);
     }
 
-    private void classify(
-            String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {
+    private void classify(String proxy, GroupStatus group, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {
+        List<TargetStatus> targets = group.targets();
         int activeBackup = IntStream.range(0, targets.size())
-                .filter(i -> BackupMarks.isBackup(group, targets, targets.get(i)) && isServing(proxy, targets.get(i)))
+                .filter(i -> group.isBackup(targets.get(i)) && isServing(proxy, targets.get(i)))
                 .findFirst()
                 .orElse(-1);
         for (int i = 0; i < targets.size(); i++) {
@@ -82,7 +79,7 @@ public final class Failovers {
             Optional<ProxyTarget> key = target.endpoint().map(endpoint -> new ProxyTarget(proxy, endpoint));
             if (isServing(proxy, target)) {
                 key.ifPresent(needed::add);
-            } else if (activeBackup >= 0 && (i < activeBackup || !BackupMarks.isBackup(group, targets, target))) {
+            } else if (activeBackup >= 0 && (i < activeBackup || !group.isBackup(target))) {
                 key.ifPresent(replaced::add);
             }
         }

@@ -309,7 +309,7 @@ final class Reconciliation {
     /** Combines the errors from attaching to interfaces into one exception. */
     private Optional<DataplaneException> commandFailure(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()
-                // A failure to attach to a server-side interface is not fatal: replies are then translated at egress.
+                // Tolerate errors on interfaces that carry only replies. Those replies can be translated at egress.
                 .filter(error -> !plan.orElseThrow().hooks().isOnlyForReplies(state, error.getKey()))
                 .map(Map.Entry::getValue)
                 .reduce((first, second) -> first + "; " + second)

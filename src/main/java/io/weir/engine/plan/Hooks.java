@@ -92,7 +92,7 @@ public record Hooks(Set<String> replies) {
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // For a loopback target such as 127.0.0.1, attach to lo only if IPv4/IPv6 translation is in use.
+        // Flows to a target such as 127.0.0.1 are never taken over, so only IPv4/IPv6 translation needs lo for them.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }

@@ -1,6 +1,6 @@
 package io.weir.engine.plan;
 
-import io.weir.engine.BackupMarks;
+import io.weir.engine.GroupStatus;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.RouteStatus;
@@ -282,7 +282,7 @@ final class ProxyParts {
             for (PortRange ports : proxy.listen().ports()) {
                 claimed.computeIfAbsent(ports, _ -> new HashSet<>()).addAll(indices);
             }
-            return BackupMarks.attach(status, plan.backups());
+            return GroupStatus.withBackups(status, plan.backups());
         }
     }
 }

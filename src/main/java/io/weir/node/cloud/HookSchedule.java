@@ -76,8 +76,8 @@ final class HookSchedule {
             long pause = nextPause();
             dueAt = now + (verifiesSoon ? FIRST_PAUSE_MS : pause);
         } else if (error.isPresent()) {
-            // The hook says that the addresses are routed elsewhere, so ask it to take them. This is an error only if
-            // the hook has already claimed to have taken them.
+            // The hook cannot confirm that the addresses are routed here, so ask it to take them. This is an error only
+            // if the hook has already claimed to have taken them.
             if (takeAttempts > 0 && !hasTakeFailed) {
                 failure = Optional.of("'status' fails after a successful 'take' (" + error.get() + ")");
             }

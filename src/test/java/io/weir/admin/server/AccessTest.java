@@ -203,7 +203,8 @@ class AccessTest {
                 "localhost:8081 | null | 403",
                 "localhost | https://ops.example | 200",
             })
-    void cross_site_requests_are_refused_if_no_api_key_is_configured(String host, String origin, int status) throws IOException {
+    void cross_site_requests_are_refused_if_no_api_key_is_configured(String host, String origin, int status)
+            throws IOException {
         AdminApi settings =
                 settings(Optional.empty(), Optional.empty(), Optional.empty(), List.of("https://ops.example"));
         try (AdminFixture fixture = new AdminFixture(settings)) {

@@ -66,7 +66,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void a_firewall_without_a_forward_chain_cannot_drop_replies() throws IOException {
+    void a_firewall_without_a_forward_chain_is_not_suspected_of_dropping_replies() throws IOException {
         Firewall inputOnly =
                 Firewall.parse(DROP_RULESET.replace("\"forward\"", "\"input\"").getBytes(StandardCharsets.UTF_8));
         Forwarding forwarding = new Forwarding(_ -> "", _ -> List.of());

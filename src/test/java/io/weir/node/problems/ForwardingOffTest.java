@@ -24,7 +24,7 @@ class ForwardingOffTest {
             10.0.0.1,                   ipv4/conf/eth2,    false, false,   false
             127.0.0.1 192.0.2.251,      ipv4/conf/eth0,    false, false,   false
             """)
-    void a_node_keeps_its_vips_if_ip_forwarding_is_only_partly_disabled(
+    void a_node_releases_its_vips_only_if_it_cannot_forward_any_traffic(
             String targets, String disabledScope, boolean isReported, boolean isUnready, boolean releasesVips) {
         Forwarding forwarding = new Forwarding(
                 name -> name.equals(disabledScope + "/forwarding") ? "0" : "1",

@@ -156,7 +156,8 @@ class ExplainerTest {
             192.0.2.80  | :source-addresses ["192.0.2.80"]                                | is the same on all nodes
             192.0.2.251 | :source-networks ["10.9.0.0/28"]                                | end when routers send them to another node
             """)
-    void the_explain_command_says_whether_a_source_address_survives_a_failover(String source, String settings, String text) {
+    void the_explain_command_says_whether_a_source_address_survives_a_failover(
+            String source, String settings, String text) {
         assertThat(new Node(FULL_NAT, BGP + CLUSTER + settings).explain("failover", TCP, CLIENT, Choice.HASH, source))
                 .singleElement()
                 .asString()
