@@ -272,8 +272,8 @@ static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch,
 	const struct flow *newer;
 
 	/*
-	 * The newer flow could have been created by a forged SYN, so it must not receive the old connection's data.
-	 * Until the old connection has closed, match only SYN-ACKs and RSTs.
+	 * An attacker can create a second flow by forging a SYN, and must not receive the open connection's data that
+	 * way. So while the connection is open, only SYN-ACKs and RSTs go to the second flow.
 	 */
 	if ((is_established && !(flags & FLOW_REOPENING)) ||
 	    !(flags & FLOW_CLOSED_BY_TARGET || scratch->packet.tcp_flags & (TCP_SYN | TCP_RST)))

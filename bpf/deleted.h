@@ -39,9 +39,8 @@ static __always_inline bool is_unrelated_reply(hook_context *context, struct pac
 	if (is_syn(packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz)
 		return true;
 	/*
-	 * Let a local target's outgoing reply pass, for two reasons:
-	 * - The reply may belong to a new connection, which the client opened through another node.
-	 * - The egress hook cannot send an RST, so blocking the reply would not close the target's socket.
+	 * Replies of a deleted flow are normally answered with an RST. The egress hook cannot send one, so let the
+	 * reply pass there. It may even be legitimate, if the client has reconnected through another node.
 	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;

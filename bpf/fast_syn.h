@@ -96,8 +96,7 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	entry = &scratch->entry;
 	packet = &scratch->packet;
 	/*
-	 * Prefetch the flow's bucket as early as possible. On a node with full NAT, the best moment depends on the
-	 * listener; see prefetch_for_insert().
+	 * Prefetch the flow's bucket. Full NAT does this later, so that the miss overlaps with that of the port index.
 	 */
 	if (!settings->port_sets)
 		prefetch_home_bucket(entry);

@@ -220,10 +220,10 @@ __noinline int flow_examine(__u32 id)
 #define MAX_AGE 0x70000000u /* in jiffies; a greater age would soon wrap around and look like a future time */
 
 /*
- * Asks user space to send a keepalive probe, if one is due. Returns true if a probe was requested.
+ * Handles a flow's keepalive probes. Returns true if it has asked user space to send one.
  *
- * mark:     whether to schedule new probes if the flow is idle.
- * may_send: false to postpone the request until a later call.
+ * - mark: start a new series of probes, provided that the flow is idle
+ * - may_send: allow a probe to be sent during this call
  */
 __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 {

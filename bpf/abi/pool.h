@@ -70,8 +70,8 @@ struct persistence {
 	__be16 port;   /* the server port of the client's latest connection */
 	__u16 family;  /* the server's address family, or 0 if an operator has cleared the entry */
 	/*
-	 * The time of the client's latest connection, or the time at which the entry was cleared. Updates from
-	 * connections that began earlier cannot change the server.
+	 * The start time of the client's latest connection. Only a newer connection may move the client to another
+	 * server. Clearing the entry sets this field to the current time.
 	 */
 	__u32 since;
 	__u32 expires;

@@ -133,7 +133,7 @@ struct connection_counts {
 	__s64 active; /* established and closing flows */
 	__s64 open;   /* connections that have been neither closed nor reset; see is_open() in flow/state.h */
 	__s64 ports;  /* the number of NAT source ports in use by established flows */
-	/* struct target_counters has room for only PROXY_SLOTS proxies. Any further proxy is counted here. */
+	/* Fallback counters, used if the proxy has no slot in struct target_counters. */
 	struct flow_totals traffic;
 	struct handshake_counts handshakes;
 };

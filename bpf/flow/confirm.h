@@ -158,8 +158,8 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 	const struct expiry *expiry = expiry_find();
 
 	/*
-	 * UDP and DSR flows are easy to forge, so they may fill only part of the table. This limit does not apply to
-	 * flows replicated from a peer.
+	 * UDP and DSR flows are easy to forge, so they are limited to a part of the table. Flows replicated from a peer
+	 * are exempt.
 	 */
 	if (is_full(expiry, settings) || (is_forgeable(&entry->flow) && entry->flow.state != FLOW_SHADOWED &&
 					  is_full_for_forgeable(expiry, settings)))

@@ -34,10 +34,7 @@ static __always_inline __u32 retries_of(const struct flow *flow)
 		       0;
 }
 
-/*
- * Returns the value of flow.retries for the next attempt. It decrements the number of retries left, and records the
- * current target as tried.
- */
+/* Computes flow.retries for the next attempt: one retry fewer, and the current target marked as tried. */
 static __always_inline __u32 retries_after(const struct flow *flow)
 {
 	__u32 retries = retries_of(flow);

@@ -241,8 +241,8 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the flow's NAT source address equals its VIP. If so, the caller must set flow.source to SOURCE_VIP, or
- * lookups will not find the flow.
+ * Whether the flow's NAT source address happens to be its own VIP. Such an address must always be stored as SOURCE_VIP,
+ * and never as an index, because lookups expect that encoding.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {
@@ -265,8 +265,8 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 }
 
 /*
- * Returns the cache entry that marks this flow's target as flooded, so that port_choose() can skip futile searches. The
- * entry contains the current time, and so is valid for only one jiffy.
+ * Combines the flow's target with the current time. When a SYN flood has used up a target's source ports, port_choose()
+ * stores this value, and skips further searches until the next jiffy.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {

@@ -76,10 +76,10 @@ static __always_inline bool accepts_late_reports(const struct flow *flow)
 }
 
 /*
- * Whether a peer's report of a close refers to this flow, and not to an earlier connection from the same client port.
- * The reported connection must not be older than this flow, apart from a small tolerance.
+ * Checks that a FIN or RST reported by a peer belongs to this flow. It could also belong to an earlier connection from
+ * the same client port, so compare the connections' ages.
  *
- * A valid report can be rejected if it arrives late. Keepalive probes then normally detect the close.
+ * A delayed report can fail this check. Keepalive probes then normally detect that the connection has closed.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)

@@ -275,8 +275,8 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 /*
  * An entry in the cache of next hops towards clients. Many flows can share one entry.
  *
- * Readers take no lock, and validate the entry against a checksum in the flow record (flow.client_hop). The checksum
- * covers both the next hop and the client, so a concurrent change to either one causes a cache miss.
+ * The cache has no lock. Instead, each flow stores a checksum of its client address and its next hop (flow.client_hop).
+ * If another CPU overwrites the entry or the flow, the checksum fails, which counts as a cache miss.
  */
 union hop_words {
 	struct hop hop;

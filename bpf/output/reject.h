@@ -243,8 +243,8 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
 	/*
-	 * To cancel checksum offload, remove the packet's headers; BPF has no direct way. Grow the tail by the same
-	 * amount first, so that the final length is right.
+	 * BPF has no helper that cancels checksum offload. But the kernel cancels it when the header that holds the
+	 * checksum is removed. So make the packet too long, and then cut the excess from the front.
 	 */
 	return !bpf_skb_change_tail(context, ETH_HLEN + HEADERS_MAX + length, 0) &&
 	       !bpf_skb_adjust_room(context, -HEADERS_MAX, BPF_ADJ_ROOM_MAC, 0);

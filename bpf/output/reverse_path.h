@@ -40,9 +40,8 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 }
 
 /*
- * Whether a VLAN-tagged packet is exempt from the reverse path check. Weir sees tagged packets on the physical
- * interface, such as eth0. If the route to the sender uses a virtual interface, such as eth0.100, even genuine packets
- * would fail the check.
+ * Whether a VLAN-tagged packet is exempt from the reverse path check. It is exempt if the route to its sender uses a
+ * virtual interface, such as eth0.100. Weir sees the packet on eth0, so the check would always fail.
  */
 static __always_inline bool may_be_tagged(const struct packet *packet, __u32 expected)
 {

@@ -170,8 +170,8 @@ static __always_inline int quote_rewrite(hook_context *context, const struct pac
 	__u32 header_delta = rewrite_port_delta(rewrite) + mode_delta;
 	__u32 transport_delta = rewrite_address_delta(rewrite) + header_delta;
 	/*
-	 * Compute the change to the ICMP checksum. In IPv4, the new addresses have no effect on it, because the quoted
-	 * IP header still sums to zero after its own checksum is updated.
+	 * The ICMP checksum covers the quoted packet, so it must reflect the new ports and addresses. IPv4 addresses
+	 * are the exception: the quoted IP header's own checksum already compensates for them.
 	 */
 	__u32 delta = packet->family == FAMILY_V6 ? transport_delta : header_delta;
 

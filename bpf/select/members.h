@@ -1,20 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Checks whether an existing flow may keep its target. That depends on the target's state in its group:
+ * The list of a group's targets. It holds two kinds of targets:
  *
  * - An active target takes new connections, and so has slots in the group's Maglev table.
- * - A draining target still serves clients with session persistence, and keeps its UDP flows until the
- *   drain ends.
+ * - A draining target still serves clients with session persistence, and keeps its UDP flows until the drain ends.
  *
- * Searching a Maglev table for a target would be slow. So for each table, user space also writes a short list
- * of 16-bit values to the map "members":
+ * Searching a Maglev table for a target would be slow. So for each table, user space also writes a short list of 16-bit
+ * values to the map "members":
  *
  * 1. the number of active targets, and the number of draining targets
  * 2. the active targets, sorted by index
  * 3. the draining targets, sorted by index
  * 4. the weights of the active targets, if there is space
  *
- * If a table starts at slot N, its list starts at offset ceil(N / MEMBERS_SHARE), in 16-bit units.
+ * A list needs no pointer: its offset is the Maglev table's offset divided by MEMBERS_SHARE, rounded up.
  */
 #ifndef WEIR_SELECT_MEMBERS_H
 #define WEIR_SELECT_MEMBERS_H

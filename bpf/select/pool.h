@@ -163,7 +163,6 @@ static __always_inline __u64 *datagram_counter(const struct packet *packet, cons
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice, const __u64 *turn)
 {
-	/* Use a counter or a hash instead of a random number, so that the choice is repeatable. */
 	const __u64 number = turn ? READ_ONCE(*turn) : hash_mix(choice->slot, packet->identification);
 
 	choice->has_turn = turn != NULL;

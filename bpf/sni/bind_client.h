@@ -33,7 +33,10 @@ __noinline bool is_duplicate_syn(struct hello_scratch *binding)
 	return hello && hello->cookie == binding->out.sequence && hello->first == binding->in.sequence + 1;
 }
 
-/* Marks an existing flow as having seen a new SYN. The flow stays open, because the SYN may be forged. */
+/*
+ * Notes that a client has sent a new SYN on an existing flow. Weir does not end the flow yet, because the SYN may be
+ * forged.
+ */
 static __always_inline void flag_reopening(struct flow_entry *entry, struct hello_scratch *binding)
 {
 	int id = flow_find(entry, DIRECTION_FORWARD, CONFIRMED | GUESTS | SHADOWED);

@@ -134,8 +134,8 @@ class MaintainerScriptsTest {
 
     @Test
     void postinst_detects_attached_bpf_programs_even_without_pinned_links() throws Exception {
-        // postinst must also check the record in /run/weir, because programs can be attached without a pinned link.
-        // Older Weir versions attached their TC programs that way on kernels before 6.6.
+        // On kernels before 6.6, older Weir versions attached TC programs without pinning a link. postinst must find
+        // those programs through Weir's files in /run/weir.
         Path records = Files.createDirectories(root.resolve("run/weir/data-paths"));
         String name = root.resolve("sys/fs/bpf/weir").toString().substring(1).replace("/", "%2f");
         Files.writeString(records.resolve(name), "namespace\t1\t\ninterface\teth0\t2\n");

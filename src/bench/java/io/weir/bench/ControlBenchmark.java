@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.OptionalDouble;
 
 /**
- * A control plane benchmark. It can measure the Weir build of any source checkout, so that two versions can be
- * compared. {@link ControlPart} runs it.
+ * A control plane benchmark. It can run against any checkout of Weir, so that two versions can be compared. {@link
+ * ControlPart} runs it.
  */
 interface ControlBenchmark {
 

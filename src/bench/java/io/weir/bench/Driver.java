@@ -95,8 +95,8 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * Speeds up test runs by attaching the packet generator to an idle interface. The kernel normally registers an XDP
-     * program before each test run, and unregisters it afterwards. An attached program stays registered.
+     * Attaches the packet generator, an XDP program, to an idle interface. This saves the kernel from registering the
+     * program again for each test run, which is slow.
      */
     BpfLink attachTo(int interfaceIndex) {
         return BpfLink.xdp(object.program("drive"), interfaceIndex, Xdp.Mode.NATIVE);

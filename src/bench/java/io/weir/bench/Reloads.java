@@ -13,7 +13,10 @@ final class Reloads implements Part {
     private static final int CHANGES = 2 * LargeConfig.PROXIES;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** A reload's time budget per changed weight. The unit is the latency of one memory access, typically 100 ns. */
+    /**
+     * The goal for a reload: about 0.3 ms per changed weight. To make the goal independent of the machine, it is
+     * expressed in memory accesses.
+     */
     private static final int ACCESSES_PER_WEIGHT = 3_100;
 
     private int seed;

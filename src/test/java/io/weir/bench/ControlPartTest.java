@@ -53,7 +53,7 @@ class ControlPartTest {
     }
 
     @Test
-    void a_benchmark_allows_a_10_times_larger_workload_to_take_12_times_as_long() throws Exception {
+    void a_benchmark_checks_that_the_time_grows_about_linearly_with_the_workload() throws Exception {
         // Only workloads that differ by a factor of 10 are compared, here 16 and 160. Their times are 2 s and 26 s.
         List<Row> rows = run(Optional.empty(), List.of(1, 16, 160), 1, 2, 26);
 

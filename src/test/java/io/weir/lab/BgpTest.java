@@ -217,7 +217,7 @@ class BgpTest extends BgpNodeFailureCases {
 
     @Test
     @Tag("slow")
-    void standby_is_refused_until_the_peer_has_all_connections() throws Exception {
+    void the_standby_command_fails_until_all_connections_are_replicated_to_the_peer() throws Exception {
         try (RoutedCluster cluster = new RoutedCluster(PREFIX, 2, DIRECT_RETURN)) {
             // Shorten the idle timeout. In direct server return, a closed connection stays in the flow table until that
             // timeout expires.

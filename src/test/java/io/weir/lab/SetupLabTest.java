@@ -58,7 +58,7 @@ class SetupLabTest {
 
     /** Listening on the cluster port, 7946, makes the peer host look like a Weir node. */
     @Test
-    void setup_only_warns_if_the_nat_source_address_is_already_assigned_to_the_peer() throws IOException {
+    void setup_succeeds_with_a_warning_if_the_peer_already_holds_the_nat_source_address() throws IOException {
         try (ServerSocket _ = peer.in(() -> new ServerSocket(7946))) {
             Program.Exit exit = setup(fromOption, "10.0.0.252");
             assertThat(exit.status()).isZero();

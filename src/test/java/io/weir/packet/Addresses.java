@@ -6,7 +6,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import java.lang.foreign.MemorySegment;
 
-/** Writes addresses and families in the form of the data path's structs. */
+/** Writes addresses and address families in the data path's binary layout. */
 final class Addresses {
 
     private Addresses() {}

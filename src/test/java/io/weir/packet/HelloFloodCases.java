@@ -87,8 +87,7 @@ abstract class HelloFloodCases extends HelloFixture {
             SniConnection connecting = partial.next();
             SniConnection retransmitting = connecting.next();
             int end = partial.stream.length;
-            // Weir remembers only recently evicted connections, and sends an RST only to those. So check each
-            // connection before evicting the next.
+            // Weir remembers only its latest evictions. So verify each connection's RST before evicting the next one.
             openAndEvict(partial, 50, () -> {});
             script.fromClient(partial.dataSegment(50, end)).replied(Reason.CONNECTION_UNKNOWN, partial.reset());
 

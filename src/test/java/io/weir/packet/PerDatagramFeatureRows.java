@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 /** Test cases for {@code :per-datagram} together with other features, and for changes of the configuration. */
 final class PerDatagramFeatureRows {
 
-    /** With this many targets, the flow records no longer fit in one hash bucket. */
+    /** A client gets one flow record per target. This many records do not fit in one hash bucket. */
     private static final int MANY_TARGETS = 40;
 
     private static final int FIRST_UNUSED_INDEX = 2 * Role.values().length;
@@ -183,8 +183,7 @@ final class PerDatagramFeatureRows {
                             false,
                             true)));
                     script.setModes(Mode.FULL_NAT.modes.withPorts(1000));
-                    // Use a target outside the VIP's subnet, so that Weir picks this host's own address as the NAT
-                    // source.
+                    // For a target outside the VIP's subnet, the default NAT source address is this host's own address.
                     socket.setPool(ROUND_ROBIN, LOW_MTU_TARGET);
                     Packet datagram = socket.datagram().withDestination(host, VIP.port());
                     byte[] first = script.path()

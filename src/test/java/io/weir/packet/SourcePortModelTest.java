@@ -256,8 +256,7 @@ class SourcePortModelTest extends PacketNamespaceTest {
 
         /** Lets 0.3 s pass, after which JUST_CLOSED connections count as CLOSED. */
         void advanceClock() {
-            // The model is accurate only for recently closed connections. So do not let a CLOSED connection age
-            // further.
+            // The model has no stage after CLOSED, so time must stand still once a connection has reached it.
             if (portOwners.values().stream().noneMatch(owner -> owner.stage == Stage.CLOSED)) {
                 path.tables().age(0.3);
                 portOwners.values().stream()

@@ -37,7 +37,8 @@ class RunnerTest {
 
     @Test
     void the_report_counts_all_failures_and_hides_the_output_of_passing_classes() throws Exception {
-        Report report = run("!#the_runner_omits_this", Crashing.class, Failing.class, Invalid.class, Passing.class);
+        Report report =
+                run("!#a_test_that_is_excluded_by_name", Crashing.class, Failing.class, Invalid.class, Passing.class);
 
         assertThat(report.printSummary(true)).isFalse();
         assertThat(output.toString(StandardCharsets.UTF_8))
@@ -213,6 +214,6 @@ class RunnerTest {
         void the_runner_excludes_slow_tests() {}
 
         @Test
-        void the_runner_omits_this() {}
+        void a_test_that_is_excluded_by_name() {}
     }
 }

@@ -134,8 +134,8 @@ enum Feature {
     ADDRESS_HOOK(Kind.NEWER_SITE);
 
     /**
-     * The categories of features. MODE, FAMILY, OPTION, NEWER_OPTION and TRAFFIC features apply to one service. All
-     * others apply to the whole scenario.
+     * The categories of features. Five of them apply to a single service: MODE, FAMILY, OPTION, NEWER_OPTION and
+     * TRAFFIC. The others apply to the whole scenario.
      */
     enum Kind {
         NETWORK,

@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 /**
  * Tests whether an imported rule applies to a connection.
  *
- * @param keySets the server names or client prefixes that the test requires, used to speed up rule lookup. For example,
- *     [{a.com, b.com}, {10.0.0.0/8}] can match only if the name is a.com or b.com and the client is in 10.0.0.0/8
+ * @param keySets an index for fast rule lookup. Each set lists server names or client prefixes, and a connection must
+ *     match one entry of every set
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 

@@ -18,8 +18,8 @@ final class HaproxyRules {
     private final RuleList<String> servers = new RuleList<>();
 
     /**
-     * The errors of "accept" rules that could not be converted, by HAProxy phase. HAProxy accepts by default, so these
-     * errors matter only if a "reject" rule follows. Until then, they are not reported.
+     * The "accept" rules that could not be converted, grouped by HAProxy phase. They are reported only if a "reject"
+     * rule follows, because HAProxy accepts by default.
      */
     private final Map<String, Map<Directive, String>> unconvertedAccepts = new LinkedHashMap<>();
 

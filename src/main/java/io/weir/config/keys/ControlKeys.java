@@ -22,7 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Declares the keys of the small maps in {@code :settings}, such as {@code :load-balancing}. */
+/** Declares the keys of the smaller sections of {@code :settings}, such as {@code :load-balancing}. */
 public final class ControlKeys {
 
     static final Structure<LoadBalancing> LOAD_BALANCING = Structure.of(

@@ -37,9 +37,8 @@ import java.util.function.Predicate;
  * <p>Other changes to a flow between steps 1 and 2 may be lost. This is safer than copying all flows again,
  * which would revive any flow that has ended since the switch.
  *
- * <p>Flow expiry is paused during the migration, through a setting in the maps. Weir can write that setting to the old
- * maps only if they have the current ABI. Otherwise, a flow may expire in the old maps after it was copied, and {@link
- * #closeEnded} then closes the copy.
+ * <p>Flow expiry is paused during the migration. That is impossible if the old maps have another ABI. In that case,
+ * {@link #closeEnded} closes the copies of flows that expired in the meantime.
  */
 final class Migration {
 

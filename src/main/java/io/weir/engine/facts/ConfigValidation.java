@@ -52,8 +52,8 @@ final class ConfigValidation {
     }
 
     /**
-     * An API caller may specify an access list by file name. For security we never open that file. Instead, we copy the
-     * list from a running proxy that already uses the file.
+     * Resolves access lists that an API caller has specified by file name. Callers must not be able to read arbitrary
+     * files, so only lists that a running proxy has already loaded are accepted.
      */
     static Proxy withListFiles(Proxy proxy, State state) {
         Proxy result = proxy;

@@ -118,8 +118,8 @@ final class SnapshotPublisher {
             if (notice instanceof HealthNotice(var target, var status, String _)) {
                 HealthStatus health =
                         Objects.requireNonNull(after.conditions().health().get(target));
-                // Avoid a false "target recovered" notice. When a failed target is removed, the peers withdraw their
-                // failure reports, which looks like a recovery.
+                // Send no notice for a removed target. Its failure reports are deleted with it, which is not a
+                // recovery.
                 if (!isRemoved(target, after, state)) {
                     notices.tell(new HealthNotice(target, status, state.checks().errorText(target, health)));
                 }

@@ -92,7 +92,8 @@ public record Hooks(Set<String> replies) {
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // Flows to a target such as 127.0.0.1 are never taken over, so only IPv4/IPv6 translation needs lo for them.
+        // Treat targets such as 127.0.0.1 separately, because peers cannot reach them. Only IPv4/IPv6 translation
+        // applies source NAT to their flows.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }

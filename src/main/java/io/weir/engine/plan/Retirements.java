@@ -15,8 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * Keeps Weir attached to an interface after its last listener is removed, so that existing connections can finish.
- * A flow records its proxy but not its interface, so Weir waits for the flows of the proxies that listened there. If
- * proxy "web" stops listening on eth0 at noon, Weir stays attached to eth0 while "web" has flows from before noon.
+ * Flows do not record their interface, so Weir waits for all older flows of the proxies that used the interface.
  *
  * @param listeners the proxies that have listened on each interface
  * @param since when each interface lost its last listener

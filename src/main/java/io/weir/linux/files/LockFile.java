@@ -48,8 +48,8 @@ public final class LockFile {
         if (lock == null) {
             return Optional.empty();
         }
-        // Also lock the file that older Weir versions use. Take a shared lock, because any user who can read that file
-        // could block an exclusive one.
+        // Older Weir versions lock the legacy file exclusively, so a shared lock keeps them out. Unlike an exclusive
+        // lock, it cannot be blocked by an unprivileged user's read lock.
         FileLock shared = legacyFile.tryLock(position, 1, true);
         if (shared == null) {
             lock.release();

@@ -50,7 +50,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_damaged_revision_does_not_hide_a_later_conflict() {
+    void conflicting_revisions_are_detected_even_if_an_older_revision_is_unreadable() {
         List<Header> chain = chain(5);
         Header other = revision(Optional.of(chain.get(2)), 9, "other");
 

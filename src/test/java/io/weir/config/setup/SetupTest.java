@@ -156,7 +156,7 @@ class SetupTest extends SetupNetworkFixture {
                 singleNodeRequest(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FakeNetwork());
         // Another program has added the VIP, so Weir must leave it alone.
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
-        // If Weir's systemd service added the VIP, the service must keep doing so, or a reboot would lose the VIP.
+        // Weir's systemd service has added the VIP, so it must add it again at each boot.
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))
                 .containsExactly("192.0.2.251/32 dev eth0");
     }

@@ -108,8 +108,8 @@ public record TestRun(byte[] packet, byte[] context, int outputBytes, int repeat
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);
             MemorySegment out = arena.allocate(Math.max(1, outputBytes));
-            // Request the output context (ctx_out) only together with an output packet. In some modes, such as
-            // LIVE_FRAMES, the kernel refuses both outputs.
+            // Some modes, such as LIVE_FRAMES, allow no output at all. So if the caller wants no output packet, do not
+            // request the output context either.
             boolean returnsContext = context.length > 0 && outputBytes > 0;
             MemorySegment contextResult = arena.allocate(Math.max(1, context.length), 8);
             options.set(JAVA_LONG, 0, OPTIONS_BYTES);

@@ -226,7 +226,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_local_ipv6_target_needs_a_local_ipv6_source_address() {
+    void ipv4_clients_of_a_local_ipv6_target_need_a_source_address_on_this_host() {
         // A target on this host normally sees the client's own address. But here the clients use IPv4 and the target
         // uses IPv6, so Weir needs an IPv6 source address.
         String settings = BGP + ":source-addresses [\"2001:db8:9::1\"] :source-networks [\"2001:db8:9::/64\"]";

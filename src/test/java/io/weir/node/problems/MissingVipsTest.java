@@ -136,7 +136,7 @@ class MissingVipsTest {
         unclaimedVips = Set.of(IpAddress.parse(VIP));
         assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .containsExactly(VIP);
-        // A VRRP backup does not report the VIP.
+        // A VRRP backup is not expected to have the VIP.
         assertThat(poll(WITH_VRRP, Map.of("clients", BACKUP), host())).isEmpty();
     }
 
