@@ -172,7 +172,7 @@
 	 */ \
 	X(BEFORE_HANDSHAKE, 60, DROPPED, HARMLESS, "Client packets before the end of the handshake, which could reach an earlier connection with the same source port.") \
 	/* An :allow or :deny list refuses the client. */ \
-	X(DENIED, 61, DROPPED, HARMLESS, "New connections blocked by :allow or :deny.") \
+	X(DENIED, 61, DROPPED, HARMLESS, "New connections blocked by an access rule, such as :allow or :deny.") \
 	/* \
 	 * Every target that this client may use is at :max-connections. With session persistence, the client may be \
 	 * tied to a single target. \

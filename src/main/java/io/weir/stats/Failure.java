@@ -9,7 +9,7 @@ public enum Failure {
     UNANSWERED("no reply: the target is down, or its firewall drops the connection"),
     INCOMPLETE(
             "the target replied, but the client did not complete the handshake: the reply does not reach the client, or its address is spoofed"),
-    DENIED(":allow, :deny or :when-no-name denies the client"),
+    DENIED("a rule such as :allow, :deny or :when-no-name denies the client"),
     LIMITED("a rate limit, :max-connections or a full flow table refused the connection"),
     NO_TARGET("no target is available: all are drained, unhealthy, of another address family, or without a route"),
     NO_PORT("the source ports towards the target are used up: add an address to :source-addresses");
