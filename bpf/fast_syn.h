@@ -97,6 +97,7 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	packet = &scratch->packet;
 	/*
 	 * Prefetch the flow's bucket. Full NAT does this later, so that the miss overlaps with that of the port index.
+	 * So on a node that uses full NAT, find the listener first; see prefetch_for_insert().
 	 */
 	if (!settings->port_sets)
 		prefetch_home_bucket(entry);

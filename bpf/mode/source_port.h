@@ -266,7 +266,7 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 
 /*
  * Combines the flow's target with the current time. When a SYN flood has used up a target's source ports, port_choose()
- * stores this value, and skips further searches until the next jiffy.
+ * stores this value, and until the next jiffy skips the search for clients that must first pass a SYN challenge.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {

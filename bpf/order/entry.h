@@ -77,7 +77,7 @@ static __always_inline bool accepts_late_reports(const struct flow *flow)
 
 /*
  * Checks that a FIN or RST reported by a peer belongs to this flow. It could also belong to an earlier connection from
- * the same client port, so compare the connections' ages.
+ * the same client port, so the reported connection must not be older than this flow, apart from a small tolerance.
  *
  * A delayed report can fail this check. Keepalive probes then normally detect that the connection has closed.
  */

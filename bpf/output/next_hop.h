@@ -276,7 +276,7 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
  * An entry in the cache of next hops towards clients. Many flows can share one entry.
  *
  * The cache has no lock. Instead, each flow stores a checksum of its client address and its next hop (flow.client_hop).
- * If another CPU overwrites the entry or the flow, the checksum fails, which counts as a cache miss.
+ * If another CPU changes the entry or the flow's client, the checksum fails, which counts as a cache miss.
  */
 union hop_words {
 	struct hop hop;

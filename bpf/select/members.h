@@ -13,7 +13,8 @@
  * 3. the draining targets, sorted by index
  * 4. the weights of the active targets, if there is space
  *
- * A list needs no pointer: its offset is the Maglev table's offset divided by MEMBERS_SHARE, rounded up.
+ * A list needs no pointer: its offset, in 16-bit units, is the index of the Maglev table's first slot divided by
+ * MEMBERS_SHARE, rounded up.
  */
 #ifndef WEIR_SELECT_MEMBERS_H
 #define WEIR_SELECT_MEMBERS_H

@@ -15,7 +15,7 @@ final class Reloads implements Part {
 
     /**
      * The goal for a reload: about 0.3 ms per changed weight. To make the goal independent of the machine, it is
-     * expressed in memory accesses.
+     * expressed in memory accesses, which typically take 100 ns each.
      */
     private static final int ACCESSES_PER_WEIGHT = 3_100;
 

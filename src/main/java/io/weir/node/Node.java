@@ -110,8 +110,8 @@ public final class Node implements AutoCloseable {
     /**
      * Starts a node without waiting for the first health checks. A failed start leaves this host as it was.
      *
-     * @param localConfig the local configuration. With {@code :revisions true}, the node takes its proxies from its stored copy
-     *     of the cluster-wide configuration instead
+     * @param localConfig the local configuration. With {@code :revisions true}, the node takes its proxies from its
+     *     stored copy of the cluster-wide configuration instead
      * @param file the file that the configuration was read from
      */
     public static Node start(Desired localConfig, Optional<Path> file) {

@@ -203,7 +203,8 @@ final class RebalanceEvent {
     /** Returns the test connections that were established before {@code time} and are still open. */
     private List<Connection> openSince(double time, String proxy) {
         return extraConnections.stream()
-                // The rebalance runs on the VRRP master, so count only the connections that must pass through it.
+                // A node counts only the connections that pass through it. So keep only the connections that are
+                // certain to pass through the VRRP master.
                 .filter(connection -> !site.steering.usesAllNodes()
                         && site.nodeOf(connection.plan.client()).isEmpty())
                 .filter(connection -> connection.plan.proxy().equals(proxy) && connection.servedAt < time)

@@ -46,8 +46,8 @@ public interface RevisionStore {
         Optional<Header> newest = history.head()
                 .map(head ->
                         isOverdue(head, wallMs) ? history.get(head.parent()).orElse(head) : head);
-        // The fallback is the revision that kept running when a newer one failed to apply. Its file can be stale after
-        // a full disk, so prefer the id from lastRun().
+        // The fallback is the revision that kept running when a newer one failed to apply. Prefer the id from
+        // lastRun(), because that record is updated even when the disk is full.
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)

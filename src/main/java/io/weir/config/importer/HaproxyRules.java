@@ -18,8 +18,8 @@ final class HaproxyRules {
     private final RuleList<String> servers = new RuleList<>();
 
     /**
-     * The "accept" rules that could not be converted, grouped by HAProxy phase. They are reported only if a "reject"
-     * rule follows, because HAProxy accepts by default.
+     * The error of each "accept" rule that could not be converted, by HAProxy phase. An error is reported only if a
+     * "reject" rule follows in the same phase, because HAProxy accepts by default.
      */
     private final Map<String, Map<Directive, String>> unconvertedAccepts = new LinkedHashMap<>();
 

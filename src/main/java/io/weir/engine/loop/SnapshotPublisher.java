@@ -118,8 +118,8 @@ final class SnapshotPublisher {
             if (notice instanceof HealthNotice(var target, var status, String _)) {
                 HealthStatus health =
                         Objects.requireNonNull(after.conditions().health().get(target));
-                // Send no notice for a removed target. Its failure reports are deleted with it, which is not a
-                // recovery.
+                // Send no notice for a target that discovery has removed. The peers withdraw their failure reports,
+                // which would look like a recovery.
                 if (!isRemoved(target, after, state)) {
                     notices.tell(new HealthNotice(target, status, state.checks().errorText(target, health)));
                 }

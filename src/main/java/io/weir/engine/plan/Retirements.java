@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * Keeps Weir attached to an interface after its last listener is removed, so that existing connections can finish.
- * Flows do not record their interface, so Weir waits for all older flows of the proxies that used the interface.
+ * Flows record no interface, so Weir waits until the proxies that listened there have no flows from before the removal.
  *
  * @param listeners the proxies that have listened on each interface
  * @param since when each interface lost its last listener
