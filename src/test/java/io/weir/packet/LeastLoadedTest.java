@@ -73,7 +73,7 @@ class LeastLoadedTest {
                     List<Target> targets = randomTargets(random, hasWeights);
                     int position = random.nextInt(8);
                     int length = writeList(members, position, targets, random.nextInt(4), hasWeights);
-                    int slot = random.nextInt(65_537);
+                    int slot = random.nextBoolean() ? random.nextInt(65_537) : slotAtSearchLimit(random, targets);
                     int preferred = targets.get(random.nextInt(targets.size())).index();
                     writeLoads(loads, targets);
                     input.writeInt(0, 0, position * SLOTS_PER_LIST_ENTRY);
@@ -103,6 +103,14 @@ class LeastLoadedTest {
             targets.add(new Target(index, weight, open, pending, limit));
         }
         return targets;
+    }
+
+    /** Returns a start position from which an available target is just within a search limit, or just beyond it. */
+    private static int slotAtSearchLimit(Random random, List<Target> targets) {
+        long available =
+                targets.stream().takeWhile(target -> !target.hasCapacity()).count();
+        int distance = (random.nextBoolean() ? SAMPLE : MAX_SEARCHED) - random.nextInt(2);
+        return Math.floorMod(available - distance, targets.size());
     }
 
     /** Writes a group's list of targets in the format of select/members.h, and returns the list's length. */
