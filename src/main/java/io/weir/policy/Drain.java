@@ -44,7 +44,9 @@ public sealed interface Drain {
         }
 
         Course withCount(Event.Counted counted) {
-            return new Course(since, timeout, initial, counted.connections(), counted.uncounted());
+            // An automatic drain has no timeout, and starts before its connections have been counted.
+            long total = timeout.isZero() ? Math.max(initial, counted.connections()) : initial;
+            return new Course(since, timeout, total, counted.connections(), counted.uncounted());
         }
 
         Course joined(long connections) {

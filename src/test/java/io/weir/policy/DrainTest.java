@@ -28,6 +28,14 @@ class DrainTest {
     private static final Course PROGRESS = new Course(1000, TIMEOUT, 10, 3, Set.of());
 
     @Test
+    void an_automatic_drain_takes_its_initial_total_from_the_first_count() {
+        Drain started = Drain.start(new Event.Start(Duration.ZERO, 0), 0);
+        Drain counted = started.on(new Event.Counted(28), 1000).state();
+        assertThat(counted.on(new Event.Counted(5), 2000).state().course())
+                .isEqualTo(new Course(0, Duration.ZERO, 28, 5, Set.of()));
+    }
+
+    @Test
     void every_drain_event_in_every_state_follows_the_transition_table() {
         new TransitionTable("""
                 state      start     none left  some in time  some too late  undrain

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 @Command(name = "detach", description = """
         Remove the data path from this host
 
-        Detaches the data path and removes its pins, which ends the connections through it.
+        Detaches the data path and removes its pins, which ends the connections through it. Stop the node first.
 
         If other nodes share the VIPs, run 'weir standby' first, so that the connections continue there. While this \
         host holds or announces a VIP, the command refuses with exit code 1.""")
