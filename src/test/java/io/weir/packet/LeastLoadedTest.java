@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Compares the data path's search for the least loaded target with a simple Java version, in groups of many sizes. */
@@ -68,12 +69,14 @@ class LeastLoadedTest {
                     MappedArray input = inputMap.map();
                     MappedArray members = membersMap.map();
                     MappedArray loads = loadsMap.map()) {
-                Seed.runCases(3000, random -> {
+                Seed.runCases(4000, random -> {
                     boolean hasWeights = random.nextBoolean();
-                    List<Target> targets = randomTargets(random, hasWeights);
+                    int slot = random.nextInt(65_537);
+                    List<Target> targets = random.nextInt(4) == 0
+                            ? targetsAtSearchLimit(random, slot)
+                            : randomTargets(random, hasWeights);
                     int position = random.nextInt(8);
                     int length = writeList(members, position, targets, random.nextInt(4), hasWeights);
-                    int slot = random.nextBoolean() ? random.nextInt(65_537) : slotAtSearchLimit(random, targets);
                     int preferred = targets.get(random.nextInt(targets.size())).index();
                     writeLoads(loads, targets);
                     input.writeInt(0, 0, position * SLOTS_PER_LIST_ENTRY);
@@ -105,12 +108,13 @@ class LeastLoadedTest {
         return targets;
     }
 
-    /** Returns a start position from which an available target is just within a search limit, or just beyond it. */
-    private static int slotAtSearchLimit(Random random, List<Target> targets) {
-        long available =
-                targets.stream().takeWhile(target -> !target.hasCapacity()).count();
-        int distance = (random.nextBoolean() ? SAMPLE : MAX_SEARCHED) - random.nextInt(2);
-        return Math.floorMod(available - distance, targets.size());
+    /** Returns a large group with one available target, which is just within the search's reach or just beyond it. */
+    private static List<Target> targetsAtSearchLimit(Random random, int slot) {
+        int size = MAX_SEARCHED + 1 + random.nextInt(500);
+        int available = (slot + MAX_SEARCHED - random.nextInt(2)) % size;
+        return IntStream.range(0, size)
+                .mapToObj(i -> new Target(i + 1, 1, 1, 0, i == available ? 2 : 1))
+                .toList();
     }
 
     /** Writes a group's list of targets in the format of select/members.h, and returns the list's length. */
