@@ -2,6 +2,7 @@ package io.weir.policy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.model.Group;
 import io.weir.model.WhenNoTarget;
 import io.weir.policy.Weights.Effective;
 import io.weir.policy.Weights.Reason;
@@ -14,15 +15,28 @@ import org.junit.jupiter.api.Test;
 /** Invariants of the effective weights, checked with random groups of 1 to 50 targets. */
 class WeightSharesTest {
 
-    private static final int GROUPS = 1000;
+    private static final int GROUPS = 1400;
 
     @Test
     void the_effective_weights_add_up_to_the_total_configured_weight() {
         forRandomGroups((candidates, effective) -> {
             int totalWeight = candidates.stream().mapToInt(Candidate::weight).sum();
             boolean anyUsable = !candidates.stream().allMatch(Candidate::isHardExcluded);
-            assertThat(effective.stream().mapToInt(Effective::weight).sum()).isEqualTo(anyUsable ? totalWeight : 0);
+            if (anyUsable && totalWeight < 100 && candidates.size() <= Group.MAX_PERCENT_TARGETS) {
+                assertRoundedSeparately(effective, totalWeight);
+            } else {
+                assertThat(effective.stream().mapToInt(Effective::weight).sum()).isEqualTo(anyUsable ? totalWeight : 0);
+            }
         });
+    }
+
+    /** Small weights are rounded one by one, so that equal weights look equal. Their sum can differ from the total. */
+    private static void assertRoundedSeparately(List<Effective> effective, int totalWeight) {
+        double totalParts = effective.stream().mapToLong(Effective::parts).sum();
+        for (Effective target : effective) {
+            double exact = totalWeight * (target.parts() / totalParts);
+            assertThat(target.weight()).isEqualTo(exact == 0 ? 0 : Math.max(1, Math.round(exact)));
+        }
     }
 
     @Test
@@ -45,7 +59,7 @@ class WeightSharesTest {
     void rounding_changes_each_weight_by_less_than_1() {
         forRandomGroups((candidates, effective) -> {
             double totalParts = effective.stream().mapToLong(Effective::parts).sum();
-            int totalWeight = effective.stream().mapToInt(Effective::weight).sum();
+            int totalWeight = candidates.stream().mapToInt(Candidate::weight).sum();
             assertThat(effective)
                     .allSatisfy(target -> assertThat(Math.abs(
                                     target.weight() - totalWeight * (target.parts() / Math.max(1, totalParts))))
@@ -69,7 +83,9 @@ class WeightSharesTest {
         Seed.runCases(GROUPS, random -> {
             List<Candidate> candidates = new ArrayList<>();
             int faultLevel = random.nextInt(4); // the higher this is, the more of the group's targets fail
-            RandomWeights.of(random, 1 + random.nextInt(50), 1)
+            boolean hasSmallWeights = random.nextInt(4) == 0;
+            RandomWeights.of(random, 1 + random.nextInt(50), 1).stream()
+                    .map(weight -> hasSmallWeights ? 1 + weight % 5 : weight)
                     .forEach(weight -> candidates.add(candidate(weight, random, faultLevel)));
             invariant.check(candidates, Weights.effective(candidates, WhenNoTarget.DROP));
         });
