@@ -114,8 +114,8 @@ class HostWatchTest {
         remainingFailures.set(2);
         try (HostWatch _ = startWatch()) {
             namespaces.run("lb", "ip address add 10.9.0.1/24 dev front");
-            await(() -> remainingFailures.get() < 0);
-            assertThat(notifyingThreads).isNotEmpty();
+            await(() -> !notifyingThreads.isEmpty());
+            assertThat(remainingFailures).hasNegativeValue();
         }
     }
 
