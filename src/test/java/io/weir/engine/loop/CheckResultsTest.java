@@ -2,31 +2,15 @@ package io.weir.engine.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.engine.CircuitStatus;
-import io.weir.engine.Conditions;
 import io.weir.engine.Notice;
-import io.weir.engine.Snapshot;
-import io.weir.engine.Tally;
 import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
-import io.weir.engine.facts.Event.HealthChanged.Result;
-import io.weir.engine.image.CountedFlows;
-import io.weir.engine.image.Dataplane;
-import io.weir.engine.image.TargetCounters;
-import io.weir.model.CircuitBreaker;
-import io.weir.model.Desired;
-import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import io.weir.model.Outage;
-import io.weir.model.Proxy;
-import io.weir.model.ProxyTarget;
-import io.weir.model.Settings;
 import io.weir.model.Subscription;
 import io.weir.node.problems.EmptyGroups;
-import io.weir.policy.Decision;
-import io.weir.policy.Drain;
 import io.weir.policy.HealthTrack.Status;
 import io.weir.policy.HybridTime;
 import io.weir.policy.SharedFact;
@@ -37,7 +21,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -46,21 +29,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests how health check results decide which targets get connections. A new target must pass a check first, and this
  * node's own results take precedence over those that peers report.
  */
-class CheckResultsTest {
+class CheckResultsTest extends HealthTestBase {
 
     private static final NodeId SELF = new NodeId("lb-1");
     private static final NodeId PEER = new NodeId("lb-2");
-    private static final Settings WITH_CHECKS = SettingsWithHealthChecks.of(HealthCheck.DEFAULT);
-    private static final String TWO_TARGETS = " -> 10.0.0.1:80*50 10.0.0.2:80*50";
-    private static final String THREE_TARGETS = " -> 10.0.0.1:80*40 10.0.0.2:80*40 10.0.0.3:80*20";
-
-    private final EngineFixture fixture = new EngineFixture();
-
-    @BeforeEach
-    void setUp() {
-        fixture.dataplane.allowsEmptyGroups = true;
-        fixture.setLinks("eth0=2");
-    }
 
     @Test
     void a_new_target_has_weight_zero_until_it_passes_its_first_health_check() {
@@ -227,31 +199,6 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_missing_route_is_not_reported_to_peers_as_a_target_failure() {
-        applyWithBreaker();
-
-        localNoRoute(1);
-        timeOutHandshakes();
-
-        assertThat(weights()).containsExactly(0, 100);
-        assertThat(circuit()).isEqualTo(CircuitStatus.State.OPEN);
-        assertThat(fixture.decisions).containsExactly(new Decision.Unchecked(target(1)));
-    }
-
-    @Test
-    void peers_are_not_notified_when_failed_health_checks_open_a_circuit_breaker() {
-        applyWithBreaker();
-
-        fixture.report(new Event.ChecksFailed(Map.of(target(1), 5L)));
-        assertThat(circuit()).isEqualTo(CircuitStatus.State.OPEN);
-        assertThat(fixture.decisions).isEmpty();
-
-        fixture.submit(new Event.ForceCircuit(Optional.empty(), target(1).endpoint(), Event.CircuitAction.RESET));
-        timeOutHandshakes();
-        assertThat(fixture.decisions).last().isInstanceOf(Decision.Opened.class);
-    }
-
-    @Test
     void removing_a_target_does_not_clear_its_health_override_on_other_nodes() {
         applyHealthy("web: eth0 80" + TWO_TARGETS);
 
@@ -264,99 +211,9 @@ class CheckResultsTest {
                 .isEqualTo(Map.of(target(1), Optional.empty(), target(2), Optional.of(true)));
     }
 
-    @Test
-    void restoring_a_drain_at_startup_does_not_announce_a_new_drain_to_peers() {
-        Drain drain = Drain.start(new Drain.Event.Start(Duration.ofSeconds(30), 0), fixture.nowMs);
-        Conditions stored = Conditions.NONE.withDrains(Map.of(target(1), drain)).withForced(Map.of(target(2), false));
-
-        fixture.engine.report(new Event.Restored(stored, Map.of(), Map.of(), Map.of(), Set.of()));
-        fixture.apply("web: eth0 80" + THREE_TARGETS);
-
-        assertThat(weights()).containsExactly(0, 0, 100);
-        assertThat(fixture.decisions).isEmpty();
-        assertThat(fixture.healthOverrides).isEmpty();
-    }
-
-    @Test
-    void a_target_saved_as_unhealthy_stays_unhealthy_at_startup() {
-        Engine[] engine = new Engine[1];
-        Dataplane intercepting = (Dataplane) java.lang.reflect.Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {Dataplane.class}, (_, method, arguments) -> {
-                    if (method.getName().equals("networkChanged")) {
-                        Conditions stored = Conditions.NONE.withForced(Map.of(target(1), false));
-                        engine[0].report(new Event.Restored(stored, Map.of(), Map.of(), Map.of(), Set.of()));
-                        engine[0].submit(new Event.Apply(
-                                new Desired(List.of(ProxyText.proxy("web: eth0 80" + TWO_TARGETS)), Settings.DEFAULT)));
-                    }
-                    return method.invoke(fixture.dataplane, arguments);
-                });
-        engine[0] =
-                new Engine(intercepting, (CountedFlows) _ -> 0, TargetCounters.NONE, () -> fixture.nowMs, Outbox.NONE);
-        fixture.engine = engine[0];
-        fixture.setLinks("eth0=2");
-
-        fixture.report(new Event.NetworkChanged());
-
-        assertThat(weights()).containsExactly(0, 100);
-    }
-
-    @Test
-    void a_circuit_breaker_ignores_errors_that_occurred_while_it_was_disabled() {
-        applyWithBreaker();
-        int index = targets().getFirst().index();
-        fixture.counters.put(index, new Tally(0, 0, 0, 0, 0, 0));
-        fixture.advance(1_000);
-        applyHealthy("web: eth0 80" + TWO_TARGETS);
-        fixture.counters.put(index, new Tally(0, 20, 0, 20, 0, 0));
-        fixture.advance(1_000);
-
-        applyWithBreaker();
-        fixture.advance(1_000);
-        assertThat(weights()).containsExactly(50, 50);
-
-        fixture.counters.put(index, new Tally(0, 40, 0, 40, 0, 0));
-        fixture.advance(1_000);
-        assertThat(weights()).containsExactly(0, 100);
-    }
-
-    private void applyHealthy(String proxy) {
-        fixture.apply(WITH_CHECKS, proxy);
-        localResult(1, Status.HEALTHY, "");
-        localResult(2, Status.HEALTHY, "");
-    }
-
-    private void applyWithBreaker() {
-        Proxy plain = ProxyText.proxy("web: eth0 80" + TWO_TARGETS);
-        CircuitBreaker breaker =
-                new CircuitBreaker(true, 5, 0.5, 3, Duration.ofSeconds(30), 10, Duration.ofSeconds(60));
-        Proxy proxy = new Proxy(
-                "web", plain.listen(), plain.defaultGroup(), List.of(), List.of(), false, Optional.of(breaker));
-        fixture.submit(new Event.Apply(new Desired(List.of(proxy), WITH_CHECKS)));
-        localResult(1, Status.HEALTHY, "");
-        localResult(2, Status.HEALTHY, "");
-        fixture.decisions.clear();
-    }
-
-    private void timeOutHandshakes() {
-        int index = targets().getFirst().index();
-        fixture.counters.put(index, new Tally(0, 0, 0, 0, 0, 0));
-        fixture.advance(1_000);
-        fixture.counters.put(index, new Tally(20, 0, 0, 20, 0, 0));
-        fixture.advance(1_000);
-    }
-
     private void resolve(String... addresses) {
         fixture.report(new Event.NamesResolved(
                 Map.of("db.example", Stream.of(addresses).map(IpAddress::parse).toList())));
-    }
-
-    private void localResult(int number, Status status, String error) {
-        fixture.report(new Event.HealthChanged(Map.of(target(number), Optional.of(new Result(status, error)))));
-    }
-
-    private void localNoRoute(int number) {
-        fixture.report(new Event.HealthChanged(
-                Map.of(target(number), Optional.of(new Result(Status.UNHEALTHY, "no route", true)))));
     }
 
     private List<Outage> emptyGroups() {
@@ -379,23 +236,7 @@ class CheckResultsTest {
                 node -> "name of " + node));
     }
 
-    private static ProxyTarget target(int number) {
-        return new ProxyTarget("web", Endpoint.of("10.0.0." + number, 80));
-    }
-
-    private List<Snapshot.TargetStatus> targets() {
-        return fixture.engine.snapshot().proxies().getFirst().allTargets().toList();
-    }
-
-    private List<Integer> weights() {
-        return targets().stream().map(Snapshot.TargetStatus::weight).toList();
-    }
-
     private String weightReason(int number) {
         return targets().get(number - 1).reason().text();
-    }
-
-    private CircuitStatus.State circuit() {
-        return fixture.engine.snapshot().conditions().circuit(target(1)).state();
     }
 }
