@@ -35,7 +35,16 @@ class OutageWatchTest {
     @Test
     void an_outage_is_logged_once_when_it_begins_and_once_when_it_ends() {
         Logger logger = (Logger) LoggerFactory.getLogger(OutageWatch.class);
-        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        List<Integer> outageCountsWhenLogged = new ArrayList<>();
+        ListAppender<ILoggingEvent> log = new ListAppender<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                if (event.toString().contains(VIP_LOST.subject())) {
+                    super.append(event);
+                    outageCountsWhenLogged.add(watch.all().size());
+                }
+            }
+        };
         log.start();
         logger.setLevel(Level.INFO);
         logger.addAppender(log);
@@ -52,10 +61,10 @@ class OutageWatchTest {
         }
         assertThat(log.list)
                 .map(ILoggingEvent::toString)
-                .filteredOn(line -> line.contains(VIP_LOST.subject()))
                 .containsExactly(
                         "[WARN] outage vip_missing: 192.0.2.77 is gone",
                         "[INFO] outage vip_missing 192.0.2.77 is over after 5 s");
+        assertThat(outageCountsWhenLogged).containsExactly(1, 0);
     }
 
     @Test
