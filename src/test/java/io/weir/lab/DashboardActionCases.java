@@ -126,6 +126,7 @@ abstract class DashboardActionCases {
         browser.press(TAB + ENTER);
         browser.await("the target is drained", row("10.0.0.3") + ".innerText.includes('Drained')");
         assertThat(page.fixture().operations.status().conditions().drains()).hasSize(1);
+        browser.await("the drain is listed", "document.querySelector('#drain-list li')");
         assertThat(browser.text("#drains")).contains("10.0.0.3:8080 in web", "0 connections left");
 
         focusDrainButton(row("10.0.0.3"));
@@ -150,13 +151,29 @@ abstract class DashboardActionCases {
         browser.click("#confirm-yes");
         browser.await("both are drained", "document.querySelectorAll('#drain-list li').length === 2");
         assertThat(page.fixture().operations.status().conditions().drains()).hasSize(2);
-        assertThat(browser.text("#problems")).contains("web: no target takes new connections");
+        browser.await(
+                "the proxy without an available target is listed as a problem",
+                "document.querySelector('#problems').checkVisibility()"
+                        + " && document.querySelector('#problems').innerText.includes(arguments[0])",
+                "web: no target takes new connections");
 
-        browser.run("document.querySelector('#drain-list button').focus()");
+        focusDrainButton("document.querySelector('#drain-list')");
+        // Hold back the response, so that a poll removes the Undrain button while the dialog is still open.
+        browser.run("""
+                const send = window.fetch;
+                const released = new Promise((resolve) => { window.releaseResponse = resolve; });
+                window.fetch = async (url, options) => {
+                  const response = await send(url, options);
+                  if (options.method !== 'DELETE') return response;
+                  const body = await response.text();
+                  await released;
+                  return new Response(body, response);
+                };
+                """);
         browser.press(ENTER + TAB + ENTER);
         browser.await("one drain is cancelled", "document.querySelectorAll('#drain-list li').length === 1");
-        assertThat(browser.run("return document.activeElement.tagName").asText())
-                .isNotEqualTo("BODY");
+        browser.run("window.releaseResponse()");
+        browser.await("the targets panel has the focus", "document.activeElement.id === 'targets'");
         assertThat(List.of("web", "api"))
                 .filteredOn(proxy -> page.fixture()
                         .operations
@@ -164,5 +181,10 @@ abstract class DashboardActionCases {
                         .conditions()
                         .isDrained(new ProxyTarget(proxy, Endpoint.parse("10.0.0.1:8080"))))
                 .hasSize(1);
+
+        focusDrainButton("document.querySelector('#drain-list')");
+        browser.press(ENTER + TAB + ENTER);
+        browser.await("both drains are cancelled", "!document.querySelector('#drain-list li')");
+        browser.await("the targets panel has the focus again", "document.activeElement.id === 'targets'");
     }
 }

@@ -13,6 +13,8 @@ export function start(done) {
   // A request that has been sent cannot be cancelled. Keep the dialog open, so that it can show a failure.
   byId('confirm').addEventListener('close', () => {
     if (byId('confirm-no').disabled) byId('confirm').showModal();
+    // The browser returns the focus to the button that opened the dialog, unless a refresh has removed that button.
+    else if (!pending.opener.isConnected) byId('targets').focus({ preventScroll: true });
   });
   byId('confirm-form').addEventListener('submit', (event) => {
     event.preventDefault();
@@ -21,7 +23,7 @@ export function start(done) {
 }
 
 export function openDialog(row, action, rows) {
-  pending = { row, action };
+  pending = { row, action, opener: document.activeElement };
   const isWeightChange = action === 'weigh';
   show(byId('confirm-weigh'), isWeightChange);
   byId('confirm-weight').disabled = !isWeightChange;
