@@ -193,6 +193,7 @@ class SharedFactsTest {
                 "both nodes report a health conflict",
                 () -> nodes.subList(0, 2).stream()
                         .noneMatch(node -> node.facts.disagreements().isEmpty()));
+        Await.until("lb-2 uses the target again", () -> nodes.get(1).weight() > 0);
         assertThat(nodes).map(node -> node.weight() > 0).containsExactly(false, true, false);
         assertThat(nodes.get(1).facts.disagreements().getFirst().text())
                 .startsWith("nodes disagree on target " + TARGET

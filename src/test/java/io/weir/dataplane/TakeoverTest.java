@@ -132,9 +132,9 @@ class TakeoverTest extends TakeoverFixture {
                 connection.disconnect();
             }
             TrafficLab.await(() -> recordCount() == 0);
-            assertThat(dataplane.counters().expiry().flows()).isZero();
-            assertThat(dataplane.counters().active(1)).isZero();
-            assertThat(dataplane.counters().open(1, 1)).isZero();
+            TrafficLab.await(() -> dataplane.counters().expiry().flows() == 0);
+            TrafficLab.await(() -> dataplane.counters().active(1) == 0);
+            TrafficLab.await(() -> dataplane.counters().open(1, 1) == 0);
             List<RawEvent> events = new ArrayList<>();
             try (EventSource source = dataplane.events()) {
                 source.read(events::add, 100);

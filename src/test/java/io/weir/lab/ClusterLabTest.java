@@ -314,7 +314,11 @@ class ClusterLabTest {
             Await.until(
                     "lb-2 considers lb-1 dead",
                     () -> get(2, "cluster/nodes").at("/lb-1/state").asText().equals("dead"));
-            assertThat(get(2, "events/recent").findValuesAsText("type")).contains("node-suspect", "node-dead");
+            Await.until(
+                    "lb-2 lists the events node-suspect and node-dead",
+                    () -> get(2, "events/recent")
+                            .findValuesAsText("type")
+                            .containsAll(List.of("node-suspect", "node-dead")));
             assertThat(connection.request()).isEqualTo("web1");
         }
     }

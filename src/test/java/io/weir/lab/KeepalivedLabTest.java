@@ -111,6 +111,7 @@ class KeepalivedLabTest {
         assertThat(command("reload").status()).isEqualTo(2);
         node.awaitLine(line -> line.contains("outage vip_missing: the VIP " + VIP + " was removed from vrrp.90"));
         node.awaitLine(line -> line.contains("outage forwarding_off: ") && line.contains("back1"));
+        node.awaitLine(line -> line.contains("outage reload_failed: ") && line.contains("max-conections"));
 
         weir.writeConfig(validConfig);
         assertThat(String.join("\n", command("status").output()))

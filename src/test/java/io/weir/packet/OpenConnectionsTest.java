@@ -92,6 +92,8 @@ class OpenConnectionsTest extends PacketNamespaceTest {
             script.establishUdp();
             assertOpen(script, 1);
             awaitIdle(script, UDP, Setup.UDP_SECONDS);
+            Counters counters = new Counters(script.path().objects()::map);
+            Await.until("the flow is closed", () -> counters.open(Setup.PROXY, TARGET_INDEX) == 0);
             assertOpen(script, 0);
         });
     }

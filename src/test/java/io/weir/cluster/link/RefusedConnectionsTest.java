@@ -119,8 +119,10 @@ class RefusedConnectionsTest extends LinksFixture {
             Await.until("the peer's frame arrives", () -> !received.isEmpty());
             assertThat(receiver.pendingCount()).isLessThanOrEqualTo(2 * PendingHandshakes.LIMIT);
             Await.until("no handshake is pending", () -> receiver.pendingCount() == 0);
-            assertThat(receiver.refusalCount(LinkRefusal.TIMED_OUT) + receiver.refusalCount(LinkRefusal.CROWDED))
-                    .isEqualTo(idleSockets.size());
+            Await.until(
+                    "every idle connection is counted as refused",
+                    () -> receiver.refusalCount(LinkRefusal.TIMED_OUT) + receiver.refusalCount(LinkRefusal.CROWDED)
+                            == idleSockets.size());
         } finally {
             for (Socket socket : idleSockets) {
                 socket.close();

@@ -90,9 +90,9 @@ class TargetProbesTest {
     void a_target_that_refuses_connections_is_reported_unhealthy_and_gets_weight_0() throws Exception {
         start(config(true, target(LIVE, 50, "") + target(DEAD, 50, "")));
         try (Subscription<HealthNotice> notices = loadBalancer.health().subscribe(16)) {
+            await(() -> targets().getLast().reason().text().equals("unhealthy: connection refused"));
             await(() -> weights().equals(List.of(100, 0)));
 
-            assertThat(targets().getLast().reason().text()).isEqualTo("unhealthy: connection refused");
             TargetHealth dead =
                     loadBalancer.health().find("web", endpoint(DEAD)).orElseThrow();
             assertThat(dead.status()).isEqualTo(HealthTrack.Status.UNHEALTHY);
