@@ -77,8 +77,12 @@ public record Ids(
      */
     public record TargetId(int index, int portBits, long idleSince) {}
 
-    /** The input for building a Maglev table. A target with weight 0 gets no new flows, but its UDP flows continue. */
-    public record TableKey(List<Member> members, int size, TableOrder order) {}
+    /**
+     * The input for building a Maglev table. A target with weight 0 gets no new flows, but its UDP flows continue.
+     *
+     * @param preferredSize the table's number of slots, unless a lack of space forces a smaller table
+     */
+    public record TableKey(List<Member> members, int preferredSize, TableOrder order) {}
 
     public record Member(Endpoint endpoint, int weight) {
 

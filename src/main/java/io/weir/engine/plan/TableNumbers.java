@@ -63,13 +63,11 @@ final class TableNumbers {
         if (spec.isEmpty()) {
             return Slice.EMPTY;
         }
-        for (int size : spec.sizes()) {
-            if (tables.get(new TableKey(spec.members(), size, spec.order())) instanceof Slice existing) {
-                return existing;
-            }
+        TableKey key = new TableKey(spec.members(), spec.sizes().getFirst(), spec.order());
+        if (tables.get(key) instanceof Slice existing) {
+            return existing;
         }
         Slice slice = findOrAllocate(spec);
-        TableKey key = new TableKey(spec.members(), slice.size(), spec.order());
         tables.put(key, slice);
         uses.put(slice, Objects.requireNonNull(uses.get(slice)).with(key));
         return slice;

@@ -56,6 +56,33 @@ class IncrementalPlanTest {
         });
     }
 
+    /** A new table size would move most clients to another target, and could differ from node to node. */
+    @Test
+    void a_group_keeps_its_table_size_when_a_failure_leaves_it_with_the_same_targets_as_another_group() {
+        EngineFixture fixture = new EngineFixture();
+        fixture.setLinks("eth0=2");
+        fixture.apply(
+                "api: eth0 81 -> 10.0.0.1:80*50 10.0.0.2:80*50",
+                "web: eth0 80 -> 10.0.0.1:80*49 10.0.0.2:80*49 10.0.0.3:80*2");
+        assertThat(tableSizes(fixture)).containsExactly(4099, 8209);
+
+        fixture.submit(new Event.ForceHealth("web", Endpoint.of("10.0.0.3", 80), Optional.of(false)));
+
+        assertThat(tableSizes(fixture)).containsExactly(4099, 8209);
+        assertMatchesNewPlan(fixture);
+    }
+
+    private static List<Integer> tableSizes(EngineFixture fixture) {
+        Image image = fixture.dataplane.read();
+        return image.services().values().stream()
+                .map(service -> image.groups()
+                        .get(new Image.GroupKey(service.group(), IpAddress.Family.V4))
+                        .size())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
     /**
      * Makes one random change. The change may be invalid, such as removing a missing route, and the engine then refuses
      * it.
