@@ -81,6 +81,17 @@ static __always_inline __u32 min_u32(__u32 one, __u32 other)
 	return one < other ? one : other;
 }
 
+/* Returns -1 (all bits set) if one < other, and 0 otherwise, without a branch. The difference must not overflow. */
+static __always_inline __s64 mask_if_less(__s64 one, __s64 other)
+{
+	__s64 mask = one - other;
+
+	barrier_var(mask); /* the two barriers keep the compiler from turning the mask into a branch */
+	mask >>= 63;
+	barrier_var(mask);
+	return mask;
+}
+
 /*
  * Returns the minimum of two numbers below 2^31, without a branch. A branch inside a loop is costly to verify, because
  * the verifier follows both of its paths in each iteration.

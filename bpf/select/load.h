@@ -24,9 +24,13 @@ static __always_inline __u32 seconds(const struct settings *settings)
 /* The number of a target's open connections plus its pending handshakes. */
 static __always_inline __u32 load_expected(const struct load *load, __u32 now)
 {
-	__u32 age = now - load->second;
-	__s32 sum = load->active + (age <= 1 ? load->pending[0] : 0) + (age ? 0 : load->pending[1]);
+	const __u32 age = now - load->second;
+	__s32 sum = load->active;
 
+	if (likely(!age))
+		sum += load->pending[0] + load->pending[1];
+	else if (age == 1)
+		sum += load->pending[0];
 	return sum < 0 ? 0 : sum;
 }
 

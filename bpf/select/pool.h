@@ -52,44 +52,50 @@ static __always_inline __u64 *round_robin_counter(const struct packet *packet, c
 
 /* The state of a search for the least loaded target of a group. */
 struct search {
+	__u64 load; /* the best target's connections and pending handshakes, plus any capacity_penalty() */
 	struct member_list list;
 	__u32 next; /* the position of the next target in the list */
 	__u32 compared; /* how many targets have been compared */
 	__u32 now;
-	__u32 load; /* the best target's number of connections, including its pending handshakes */
 	__u16 weight; /* the best target's weight; 0 until a target has been found */
 	__u16 target;
 	/* The target that wins if loads are equal. The Maglev table picks it, which spreads ties by weight. */
 	__u16 preferred;
-	bool has_capacity; /* whether the best target is below its connection limit */
 };
+
+/*
+ * The extra load of a target whose pending handshakes could bring it to its connection limit. The penalty is so large
+ * that every target with spare capacity ranks higher.
+ */
+static __always_inline __u64 capacity_penalty(__u64 weight)
+{
+	return weight << 31;
+}
 
 /*
  * Compares a target with the best target so far, and stores the less loaded one in *search. The ratios
  * load / weight are compared by cross-multiplying, because division is slow.
  */
-static __always_inline void compare_member(struct search *search, __u32 target, __u32 weight)
+static __always_inline void compare_member(struct search *search, __u32 target, __u64 weight)
 {
 	const struct load *load = load_of(target);
-	bool has_capacity = true;
-	__u32 expected;
+	__s64 expected, tie_break, wins;
 
-	if (!load)
+	if (unlikely(!load))
 		return;
 	expected = load_expected(load, search->now);
 	if (unlikely(load->limit)) {
 		if (load_is_full(load))
 			return;
-		has_capacity = expected < load->limit;
+		if (expected >= load->limit)
+			expected += capacity_penalty(weight);
 	}
-	if (has_capacity != search->has_capacity ?
-		    has_capacity :
-		    (__u64)expected * search->weight < (__u64)search->load * weight + (target == search->preferred)) {
-		search->load = expected;
-		search->weight = weight;
-		search->target = target;
-		search->has_capacity = has_capacity;
-	}
+	/* Avoid branches here. The targets' loads are usually almost equal, so the CPU would often mispredict them. */
+	tie_break = mask_if_less(target ^ search->preferred, 1); /* -1 for the preferred target, otherwise 0 */
+	wins = mask_if_less(expected * search->weight + tie_break, search->load * weight);
+	search->load ^= (search->load ^ expected) & wins;
+	search->weight ^= (search->weight ^ weight) & wins;
+	search->target ^= (search->target ^ target) & wins;
 }
 
 /* Advances the search by one batch of targets, and returns the batch's size. A batch stops at the list's end. */
@@ -124,10 +130,11 @@ __noinline bool compare_members(struct search *search)
 		 * LEAST_BATCH.
 		 */
 		barrier_var(count);
-		compare_member(search, (__u16)targets, (__u16)weights ?: 1);
+		compare_member(search, (__u16)targets, weights & 0xffff ?: 1);
 	}
 	return search->compared >= min_u32(search->list.active, MEMBERS_SEARCHED) ||
-	       (search->compared >= LEAST_LOADED_SAMPLE && search->compared % LEAST_BATCH == 0 && search->has_capacity);
+	       (search->compared >= LEAST_LOADED_SAMPLE && search->compared % LEAST_BATCH == 0 &&
+		search->load < capacity_penalty(search->weight));
 }
 
 /* The target with the fewest connections relative to its weight; -1 if all are full. */
