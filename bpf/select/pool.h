@@ -64,8 +64,8 @@ struct search {
 };
 
 /*
- * The extra load of a target whose pending handshakes could bring it to its connection limit. The penalty is so large
- * that every target with spare capacity ranks higher.
+ * The load added to a target whose pending handshakes could bring it to its connection limit. It raises the ratio
+ * load / weight by 2^31, so every target with spare capacity counts as less loaded.
  */
 static __always_inline __u64 capacity_penalty(__u64 weight)
 {
@@ -79,7 +79,7 @@ static __always_inline __u64 capacity_penalty(__u64 weight)
 static __always_inline void compare_member(struct search *search, __u32 target, __u64 weight)
 {
 	const struct load *load = load_of(target);
-	__s64 expected, tie_break, wins;
+	__s64 expected, tie_break, win_mask;
 
 	if (unlikely(!load))
 		return;
@@ -90,12 +90,13 @@ static __always_inline void compare_member(struct search *search, __u32 target, 
 		if (expected >= load->limit)
 			expected += capacity_penalty(weight);
 	}
-	/* Avoid branches here. The targets' loads are usually almost equal, so the CPU would often mispredict them. */
+	/* The targets' loads are usually almost equal, so the CPU would often mispredict a branch here. */
 	tie_break = mask_if_less(target ^ search->preferred, 1); /* -1 for the preferred target, otherwise 0 */
-	wins = mask_if_less(expected * search->weight + tie_break, search->load * weight);
-	search->load ^= (search->load ^ expected) & wins;
-	search->weight ^= (search->weight ^ weight) & wins;
-	search->target ^= (search->target ^ target) & wins;
+	win_mask = mask_if_less(expected * search->weight + tie_break, search->load * weight);
+	/* Replace the best target if win_mask is -1, and keep it if win_mask is 0. */
+	search->load ^= (search->load ^ expected) & win_mask;
+	search->weight ^= (search->weight ^ weight) & win_mask;
+	search->target ^= (search->target ^ target) & win_mask;
 }
 
 /* Advances the search by one batch of targets, and returns the batch's size. A batch stops at the list's end. */

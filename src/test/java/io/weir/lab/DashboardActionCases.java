@@ -158,7 +158,7 @@ abstract class DashboardActionCases {
                 "web: no target takes new connections");
 
         focusDrainButton("document.querySelector('#drain-list')");
-        // Hold back the response, so that a poll removes the Undrain button while the dialog is still open.
+        // Delay the DELETE response, so that a refresh removes the Undrain button while the dialog is still open.
         browser.run("""
                 const send = window.fetch;
                 const released = new Promise((resolve) => { window.releaseResponse = resolve; });

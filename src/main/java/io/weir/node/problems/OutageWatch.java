@@ -80,10 +80,10 @@ public final class OutageWatch {
     /** If a detector throws, the problems from its last successful poll are kept. */
     public synchronized void poll() {
         List<Tracked> current = new ArrayList<>();
-        List<Runnable> logMessages = new ArrayList<>();
+        List<Runnable> logCalls = new ArrayList<>();
         detectors.forEach((kind, detector) -> {
             try {
-                update(detector.tracked(), detector.outages().get(), logMessages);
+                update(detector.tracked(), detector.outages().get(), logCalls);
             } catch (RuntimeException e) { // for example, too many open files
                 errorLog.write(suffix -> LOG.warn("cannot check for {}: {}{}", kind.word(), e, suffix));
             }
@@ -91,12 +91,12 @@ public final class OutageWatch {
         });
         pollCaches.forEach(Map::clear);
         ongoing = List.copyOf(current);
-        // Log last, so that the status already shows a change when it appears in the log.
-        logMessages.forEach(Runnable::run);
+        // Log last, so that each change appears in the status before it appears in the log.
+        logCalls.forEach(Runnable::run);
         listener.accept(ongoing.stream().map(Tracked::outage).toList());
     }
 
-    private void update(Map<String, Tracked> tracked, List<Outage> outages, List<Runnable> logMessages) {
+    private void update(Map<String, Tracked> tracked, List<Outage> outages, List<Runnable> logCalls) {
         long now = clock.getAsLong();
         Map<String, Tracked> before = new LinkedHashMap<>(tracked);
         tracked.clear();
@@ -105,7 +105,7 @@ public final class OutageWatch {
             boolean isReported =
                     now - earlier.sinceNanos() >= outage.kind().patience().toNanos();
             if (isReported && !earlier.isReported()) {
-                logMessages.add(() -> LOG.warn("outage {}: {}", outage.kind().word(), outage.text()));
+                logCalls.add(() -> LOG.warn("outage {}: {}", outage.kind().word(), outage.text()));
             }
             tracked.put(outage.subject(), new Tracked(outage, earlier.sinceNanos(), isReported));
         }
@@ -115,7 +115,7 @@ public final class OutageWatch {
                 String name =
                         ended.outage().kind().word() + " " + ended.outage().subject();
                 long seconds = Duration.ofNanos(now - ended.sinceNanos()).toSeconds();
-                logMessages.add(() -> LOG.info("outage {} is over after {} s", name.strip(), seconds));
+                logCalls.add(() -> LOG.info("outage {} is over after {} s", name.strip(), seconds));
             }
         }
     }

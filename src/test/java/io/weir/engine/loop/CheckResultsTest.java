@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests how health check results decide which targets get connections. A new target must pass a check first, and this
  * node's own results take precedence over those that peers report.
  */
-class CheckResultsTest extends HealthTestBase {
+class CheckResultsTest extends HealthFixture {
 
     private static final NodeId SELF = new NodeId("lb-1");
     private static final NodeId PEER = new NodeId("lb-2");

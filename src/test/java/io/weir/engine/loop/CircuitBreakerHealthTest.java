@@ -17,7 +17,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests circuit breakers on targets that also have health checks. */
-class CircuitBreakerHealthTest extends HealthTestBase {
+class CircuitBreakerHealthTest extends HealthFixture {
 
     @Test
     void a_missing_route_is_not_reported_to_peers_as_a_target_failure() {

@@ -56,7 +56,7 @@ class IncrementalPlanTest {
         });
     }
 
-    /** A new table size would move most clients to another target, and could differ from node to node. */
+    /** Resizing the Maglev table would rehash all clients, and nodes could end up with different table sizes. */
     @Test
     void a_group_keeps_its_table_size_when_a_failure_leaves_it_with_the_same_targets_as_another_group() {
         EngineFixture fixture = new EngineFixture();

@@ -17,7 +17,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Tests drains and health overrides that are restored from disk at startup. */
-class RestoredConditionsTest extends HealthTestBase {
+class RestoredConditionsTest extends HealthFixture {
 
     @Test
     void restoring_a_drain_at_startup_does_not_announce_a_new_drain_to_peers() {

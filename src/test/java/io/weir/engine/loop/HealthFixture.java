@@ -15,7 +15,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 
 /** Base class for tests that report health check results to the engine and read the target weights. */
-abstract class HealthTestBase {
+abstract class HealthFixture {
 
     static final Settings WITH_CHECKS = SettingsWithHealthChecks.of(HealthCheck.DEFAULT);
     static final String TWO_TARGETS = " -> 10.0.0.1:80*50 10.0.0.2:80*50";
