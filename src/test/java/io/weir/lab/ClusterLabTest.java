@@ -269,7 +269,7 @@ class ClusterLabTest {
             daemons.getFirst().stop();
             restart(1, keepOnStopConfig.replace(":keyring-file", ":sync-conntrack false :keyring-file"));
             Await.until("lb-2 drops the replica", () -> replicaCount(2) == 0);
-            assertThat(get(1, "cluster/status").at("/sync/unprotected").asInt()).isEqualTo(1);
+            assertThat(syncCount(1, "unprotected")).isEqualTo(1);
             Await.until(
                     "lb-2 is in sync with lb-1",
                     () -> get(2, "cluster/nodes").at("/lb-1/in-sync").asBoolean());
@@ -294,23 +294,19 @@ class ClusterLabTest {
                     "lb-2 has the replica of this connection",
                     () -> get(2, explain).path("steps").toString().contains("this node has a replica"));
             Await.until("lb-2 has no other replica", () -> replicaCount(2) == 1);
-            Await.until(
-                    "lb-1 reports one own flow",
-                    () -> get(1, "cluster/status").at("/sync/own").asInt() == 1);
+            Await.until("lb-1 reports one own flow", () -> syncCount(1, "own") == 1);
             JsonNode explanation = get(2, explain);
             assertThat(explanation.path("steps").toString()).contains("lb-1 carries it, and this node has a replica");
             assertThat(explanation.path("target").asText()).isEqualTo(SERVER + ":8080");
 
-            int promoted = get(2, "cluster/status").at("/sync/promoted").asInt();
+            int promoted = syncCount(2, "promoted");
             // Simulate a host failure by taking the link down. Keep the Weir process running for a later test.
             node(1).run("ip link set eth0 down");
             assignVip(node(2));
 
             assertThat(connection.request()).isEqualTo("web1");
             assertThat(connection.request()).isEqualTo("web1");
-            Await.until(
-                    "the takeover is counted",
-                    () -> get(2, "cluster/status").at("/sync/promoted").asInt() == promoted + 1);
+            Await.until("the takeover is counted", () -> syncCount(2, "promoted") == promoted + 1);
             Await.until(
                     "lb-2 considers lb-1 dead",
                     () -> get(2, "cluster/nodes").at("/lb-1/state").asText().equals("dead"));
@@ -341,16 +337,14 @@ class ClusterLabTest {
             failHost(2);
             restart(1);
             assertThat(replicaCount(1)).isGreaterThanOrEqualTo(2);
-            int promoted = get(1, "cluster/status").at("/sync/promoted").asInt();
+            int promoted = syncCount(1, "promoted");
             routeThrough(node(1));
             assertThat(active.request()).isEqualTo("web1");
-            Await.until(
-                    "the takeover is counted",
-                    () -> get(1, "cluster/status").at("/sync/promoted").asInt() == promoted + 1);
+            Await.until("the takeover is counted", () -> syncCount(1, "promoted") == promoted + 1);
 
             Await.until("lb-1 has taken over the other flows", Duration.ofSeconds(60), () -> replicaCount(1) == 0);
             assertThat(idle.request()).isEqualTo("web1");
-            assertThat(get(1, "cluster/status").at("/sync/promoted").asInt()).isEqualTo(promoted + 1);
+            assertThat(syncCount(1, "promoted")).isEqualTo(promoted + 1);
         }
     }
 
@@ -375,9 +369,7 @@ class ClusterLabTest {
         connections.forEach(lab::autoClose);
         Await.until(
                 "the peer has the replicas",
-                () -> replicaCount(2) >= connections.size()
-                        && replicaCount(2)
-                                == get(1, "cluster/status").at("/sync/own").asLong());
+                () -> replicaCount(2) >= connections.size() && replicaCount(2) == syncCount(1, "own"));
 
         daemons.getFirst().kill();
         for (EchoConnection connection : connections) {
@@ -399,5 +391,9 @@ class ClusterLabTest {
 
     private static long replicaCount(int node) {
         return get(node, "cluster/status").at("/sync/shadows").asLong();
+    }
+
+    private static int syncCount(int node, String field) {
+        return get(node, "cluster/status").at("/sync/" + field).asInt();
     }
 }

@@ -344,33 +344,7 @@ class RevisionsTest {
     }
 
     private static Program launchNode(int node, String proxies, boolean usesRevisions) {
-        Weir weir = new Weir(HOSTS[node], "lb" + node);
-        weir.writeConfig("""
-                {%s
-                 :settings {:pin-path "%s" :xdp-mode :tc :max-connections 2000 :revisions %s :vrrp-notify-fifo "%s"
-                            :admin-api {:enabled true :api-key-file "%s"} :commands {"of-%d" ["/bin/true"]} :metrics {:enabled true}
-                            :cluster {:enabled true :node-id "lb-%<d" :bind-address :auto :seeds ["192.0.2.1:7946" "192.0.2.2:7946"]
-                                      :keyring-file "%s"}}}
-                """.formatted(
-                        proxies,
-                        weir.pinPath(),
-                        usesRevisions,
-                        lab.file("vrrp" + node),
-                        lab.file("api-key"),
-                        node,
-                        lab.file("keyring")));
-        NODES[node] = weir.start(
-                List.of(
-                        "unshare",
-                        "--mount",
-                        "sh",
-                        "-c",
-                        "mount --bind %s /etc/hosts && STATE_DIRECTORY=%s exec \"$@\""
-                                .formatted(lab.file("hosts"), lab.file("state" + node)),
-                        "sh"),
-                "run",
-                "-c",
-                lab.file("lb" + node + ".edn").toString());
+        NODES[node] = RevisionNode.start(HOSTS[node], node, proxies, usesRevisions);
         return NODES[node];
     }
 
