@@ -174,6 +174,7 @@ class BgpTest extends BgpNodeFailureCases {
                     () -> cluster.metrics(TWO).stream().anyMatch(line -> line.startsWith("lb_vip_announced{")));
             assertThat(cluster.metrics(TWO)).contains("lb_vip_announced{vip=\"192.0.2.10\"} 0");
             Await.until("lb-2 reports standby", () -> cluster.metrics(TWO).contains("lb_outages{kind=\"standby\"} 1"));
+            assertThat(cluster.metrics(TWO)).contains("lb_vip_announced{vip=\"192.0.2.10\"} 0");
             cluster.awaitRoutes(ONE);
             assertThat(cluster.api(TWO, "DELETE", "standby")).contains("\"success\":true");
             cluster.awaitRoutes(ONE, TWO);
