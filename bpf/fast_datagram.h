@@ -123,7 +123,7 @@ static __always_inline int send_datagram(hook_context *context, const struct pac
 	enum first_insert inserted = FIRST_INSERTED;
 	struct target_counters *counters;
 
-	if (!mode_reaches(service->flags, target, packet->family))
+	if (!turn || !mode_reaches(service->flags, target, packet->family))
 		return SLOW_PATH;
 	if (!(service->flags & SERVICE_DSR)) {
 		locate_datagram_record(entry, packet, target, settings);
@@ -143,8 +143,7 @@ static __always_inline int send_datagram(hook_context *context, const struct pac
 	if (inserted == FIRST_REFUSED && !read_datagram_record(entry, settings))
 		return SLOW_PATH;
 	/* Advance the round robin. Not atomic: at worst, two CPUs pick the same target. */
-	if (turn)
-		++*turn;
+	++*turn;
 	if (inserted == FIRST_NEEDS_PORT)
 		return continue_with_port_search(scratch, service);
 	return send_to_target(context, packet, entry, counters);

@@ -228,37 +228,51 @@ static __always_inline void account_change(__u32 id, struct flow *flow, __u8 fro
 		totals_clear(id, flow);
 }
 
-#define CHANGE_TRIES 4 /* a try fails only if another CPU has changed the same flow meanwhile */
+#define CHANGE_TRIES 4
+#define CHANGE_CONFLICT 0xffffffff
 
 /*
- * Changes a flow's state atomically. Returns the old and new state in one int, which flow_change() unpacks, or 0 if
- * nothing changed.
+ * Tries once to change a flow's state atomically. Returns one of these values:
+ * - the old and new state in one int, which flow_change() unpacks
+ * - 0, if the event changes nothing
+ * - CHANGE_CONFLICT, if another CPU has changed the flow meanwhile
  *
- * Not inlined, so that the BPF verifier checks it only once.
+ * This function is global, so that the BPF verifier checks it once instead of once per retry.
  */
 __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 added)
 {
 	struct flow *flow = flow_at(id);
 	__u64 current, next;
 
-#pragma clang loop unroll(disable)
-	for (int i = 0; flow && i < CHANGE_TRIES; i++) {
-		/* These barriers save BPF stack: they stop the compiler from precomputing values before the loop. */
-		barrier_var(event);
-		barrier_var(added);
-		current = flow_word(flow);
-		next = flow_next(current, event, added);
-		if (next == current || !same_client(current, word) || !is_in(CONFIRMED | REPLACED, state_of(current)))
-			break;
-		/*
-		 * Refresh the timestamp before reactivating an idle flow. Otherwise the expiry timer could see an
-		 * active flow with an old timestamp, and mark it idle again.
-		 */
-		if (event == ON_ACTIVE)
-			flow->seen = jiffies();
-		if (__sync_val_compare_and_swap((__u64 *)flow, current, next) == current)
-			return flags_of(current ^ next) << 24 | is_open(flow, next) << 17 |
-			       is_open(flow, current) << 16 | state_of(next) << 8 | state_of(current);
+	if (!flow)
+		return 0;
+	current = flow_word(flow);
+	if (!same_client(current, word) || !is_in(CONFIRMED | REPLACED, state_of(current)))
+		return 0;
+	next = flow_next(current, event, added);
+	if (next == current)
+		return 0;
+	/*
+	 * Refresh the timestamp before reactivating an idle flow. Otherwise the expiry timer could see an active flow
+	 * with an old timestamp, and mark it idle again.
+	 */
+	if (event == ON_ACTIVE)
+		flow->seen = jiffies();
+	if (__sync_val_compare_and_swap((__u64 *)flow, current, next) != current)
+		return CHANGE_CONFLICT;
+	return flags_of(current ^ next) << 24 | is_open(flow, next) << 17 | is_open(flow, current) << 16 |
+	       state_of(next) << 8 | state_of(current);
+}
+
+/* Like flow_exchange(), but retries after a conflict. Returns 0 if every try ends in a conflict. */
+static __always_inline __u32 flow_exchange_with_retries(__u32 id, __u64 word, enum flow_event event, __u32 added)
+{
+#pragma unroll
+	for (int i = 0; i < CHANGE_TRIES; i++) {
+		__u32 states = flow_exchange(id, word, event, added);
+
+		if (states != CHANGE_CONFLICT)
+			return states;
 	}
 	return 0;
 }
@@ -271,7 +285,7 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
  */
 __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event event, __u32 added)
 {
-	__u32 states = flow_exchange(id, word, event, added);
+	__u32 states = flow_exchange_with_retries(id, word, event, added);
 	__u8 before = states, after = states >> 8;
 	struct flow *flow = states ? flow_at(id) : NULL;
 	int open_delta = (int)(states >> 17 & 1) - (int)(states >> 16 & 1);
