@@ -1,6 +1,7 @@
 package io.weir;
 
 import io.weir.cli.ExitCode;
+import io.weir.cli.LogProvider;
 import io.weir.cli.commands.Cli;
 import io.weir.cli.local.LocalServices;
 import java.io.IOException;
@@ -23,6 +24,7 @@ public final class Main {
         System.setProperty("org.eclipse.jetty.util.referencesPerCacheLine", "16");
         // Disable Groovy closures, so that picocli does not search every jar on the class path for Groovy.
         System.setProperty("picocli.disable.closures", "true");
+        LogProvider.install();
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
         int exitCode = new Cli(new LocalServices(), out, err).run(arguments);

@@ -35,6 +35,11 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         if (hasFile()) {
             return ExecutionStatus.INVOKE_NEXT_IF_ANY;
         }
+        applyDefaults(context);
+        return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+    }
+
+    static void applyDefaults(LoggerContext context) {
         Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
         root.setLevel(Level.WARN);
         root.addAppender(stderr(context));
@@ -45,7 +50,6 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         context.getLogger("org.eclipse.jetty").setLevel(Level.ERROR);
         // Silence ScaleCube, which logs several lines a second per dead node. Weir logs membership changes itself.
         context.getLogger("io.scalecube").setLevel(Level.OFF);
-        return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 
     private boolean hasFile() {

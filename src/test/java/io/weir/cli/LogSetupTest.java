@@ -51,6 +51,16 @@ class LogSetupTest {
         assertThat(runAndReadLog("-Dlogback.configurationFile=" + configFile)).containsExactly("own a dead peer");
     }
 
+    @Test
+    void the_provider_of_the_weir_command_writes_the_same_lines_and_honors_a_named_logback_file() throws Exception {
+        assertThat(runAndReadLog("-Dcommand=true").stream().map(line -> line.replaceFirst("^[0-9:.]{12} ", "")))
+                .containsExactly("INFO  attached", "WARN  another library");
+
+        Path configFile = Files.writeString(directory.resolve("named.xml"), CUSTOM_CONFIG);
+        assertThat(runAndReadLog("-Dcommand=true", "-Dlogback.configurationFile=" + configFile))
+                .containsExactly("own a dead peer");
+    }
+
     private List<String> runAndReadLog(String... jvmOptions) {
         List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
         command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")); // for a faster start
@@ -63,6 +73,9 @@ class LogSetupTest {
     static final class LogEmitter {
 
         public static void main(String[] arguments) {
+            if (Boolean.getBoolean("command")) {
+                LogProvider.install();
+            }
             if (Boolean.getBoolean("verbose")) {
                 LogSetup.enableVerbose();
             }

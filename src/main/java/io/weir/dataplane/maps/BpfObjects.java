@@ -12,6 +12,8 @@ import io.weir.linux.bpf.BpfObject.ObjectMap;
 import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.Btf;
 import io.weir.linux.bpf.KernelTypes;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +67,6 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
     private final Map<String, BpfMap> maps = new ConcurrentHashMap<>();
     private final Map<String, CompletableFuture<BpfProgram>> programs = new HashMap<>();
     private final Map<String, String> loadErrors = new HashMap<>();
-    private final Object openLock = new Object();
     private final ObjectFiles files;
     private final Sizes sizes;
     private boolean isClosed;
@@ -234,19 +235,14 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         }
     }
 
-    private BpfProgram loadProgram(String objectName, String name, UnaryOperator<byte[]> patch) {
-        try (BpfObject object = open(objectName, patch)) {
+    private BpfProgram loadProgram(String objectName, String name, UnaryOperator<MemorySegment> patch) {
+        try (Arena arena = Arena.ofConfined();
+                BpfObject object =
+                        BpfObject.open(objectName, patch.apply(files.elf(objectName, arena)), KernelTypes.FILE)) {
             shareWith(object);
             programs(objectName).forEach(program -> object.program(program).autoload(program.equals(name)));
             object.load();
             return object.program(name).loaded();
-        }
-    }
-
-    /** Opens one file at a time, because each needs megabytes of heap. */
-    private BpfObject open(String name, UnaryOperator<byte[]> patch) {
-        synchronized (openLock) {
-            return BpfObject.open(name, patch.apply(files.elf(name)), KernelTypes.FILE);
         }
     }
 

@@ -54,7 +54,7 @@ public final class BpfObject implements AutoCloseable {
     private final MemorySegment object;
     private final MemorySegment log;
 
-    private BpfObject(Arena arena, String name, byte[] elf, Optional<String> kernelTypes) {
+    private BpfObject(Arena arena, String name, MemorySegment elf, Optional<String> kernelTypes) {
         this.arena = arena;
         this.name = name;
         this.log = Libc.allocate(LOG_BYTES, arena);
@@ -63,19 +63,20 @@ public final class BpfObject implements AutoCloseable {
         kernelTypes.ifPresent(path -> options.set(ADDRESS, BTF_PATH, arena.allocateFrom(path)));
         options.set(ADDRESS, LOG_BUFFER, log);
         options.set(JAVA_LONG, LOG_SIZE, LOG_BYTES);
-        MemorySegment bytes = Libc.allocate(elf.length, arena);
-        MemorySegment.copy(elf, 0, bytes, JAVA_BYTE, 0, elf.length);
-        this.object =
-                (MemorySegment) OPEN.checkErrno("opening the BPF object " + name, bytes, (long) elf.length, options);
+        MemorySegment bytes = NativeFunction.offHeap(elf, arena);
+        this.object = (MemorySegment) OPEN.checkErrno("opening the BPF object " + name, bytes, elf.byteSize(), options);
     }
 
     /** Opens a compiled BPF object file and gives it a name. The kernel truncates the name to 15 characters. */
     public static BpfObject open(String name, byte[] elf) {
-        return open(name, elf, Optional.empty());
+        return open(name, MemorySegment.ofArray(elf), Optional.empty());
     }
 
-    /** @param kernelTypes the BTF file for CO-RE relocations; by default, the kernel's BTF */
-    public static BpfObject open(String name, byte[] elf, Optional<String> kernelTypes) {
+    /**
+     * @param elf the file's contents; native memory must stay allocated until the object is closed
+     * @param kernelTypes the BTF file for CO-RE relocations; by default, the kernel's BTF
+     */
+    public static BpfObject open(String name, MemorySegment elf, Optional<String> kernelTypes) {
         Arena arena = Arena.ofConfined();
         try {
             return new BpfObject(arena, name, elf, kernelTypes);
@@ -89,15 +90,15 @@ public final class BpfObject implements AutoCloseable {
      * Returns a copy of an object file with the section {@code xdp.frags} renamed to {@code xdp}. For {@code
      * xdp.frags}, libbpf always sets the multi-buffer flag, which kernels before 5.18 refuse.
      */
-    public static byte[] withoutFragments(byte[] elf) {
-        byte[] patched = elf.clone();
+    public static MemorySegment withoutFragments(MemorySegment elf) {
+        byte[] patched = elf.toArray(JAVA_BYTE);
         byte[] name = "xdp.frags\0".getBytes(StandardCharsets.US_ASCII);
         for (int i = 0; i + name.length <= patched.length; i++) {
             if (Arrays.equals(patched, i, i + name.length, name, 0, name.length)) {
                 patched[i + "xdp".length()] = 0;
             }
         }
-        return patched;
+        return MemorySegment.ofArray(patched);
     }
 
     public ObjectMap map(String mapName) {

@@ -6,14 +6,15 @@ import io.weir.linux.bpf.BpfObject;
 import io.weir.linux.bpf.KernelTypes;
 import io.weir.model.Interrupts;
 import java.lang.invoke.MethodHandles;
-import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import org.slf4j.LoggerFactory;
 
-/** Initializes logging, libbpf and the BTF layouts on another thread, while the configuration is parsed. */
+/** Initializes libbpf and the BTF layouts on a second CPU, while the main thread parses the configuration. */
 public final class WarmUp {
 
+    private final CountDownLatch libbpfLinked = new CountDownLatch(1);
     private final Thread thread =
-            Thread.ofPlatform().name("weir-warm-up").daemon().unstarted(WarmUp::run);
+            Thread.ofPlatform().name("weir-warm-up").daemon().unstarted(this::run);
 
     public void start() {
         if (thread.getState() == Thread.State.NEW) {
@@ -22,19 +23,28 @@ public final class WarmUp {
     }
 
     /**
-     * Waits for the warm-up thread, which also initializes logging. Call this before creating a logger, or SLF4J may
-     * warn that it is still initializing.
+     * Waits until libbpf is linked. Call this before any native call: the classes for native calls depend on each
+     * other, so two threads that initialize them could deadlock.
      */
     public void await() {
         if (thread.isAlive()) {
-            LoggerFactory.getILoggerFactory(); // initialize logging here while the warm-up thread is busy
+            LoggerFactory.getILoggerFactory(); // use the waiting time to start logging
+            Interrupts.await(libbpfLinked::await);
         }
-        Interrupts.await(thread::join);
     }
 
-    private static void run() {
+    private void run() {
         try {
-            for (Class<?> type : List.of(BpfObject.class, BpfMap.class, KernelTypes.class, AbiCheck.class)) {
+            initialize(BpfObject.class, BpfMap.class, AbiCheck.class);
+        } finally {
+            libbpfLinked.countDown();
+        }
+        initialize(KernelTypes.class); // not needed until the main thread has created the maps
+    }
+
+    private static void initialize(Class<?>... types) {
+        try {
+            for (Class<?> type : types) {
                 MethodHandles.lookup().ensureInitialized(type);
             }
         } catch (IllegalAccessException impossible) {
@@ -42,6 +52,5 @@ public final class WarmUp {
         } catch (LinkageError ignored) {
             // Ignore the error, such as a missing libbpf. The main thread will get the same error and report it.
         }
-        LoggerFactory.getILoggerFactory();
     }
 }

@@ -7,6 +7,7 @@ import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.testing.Clang;
 import io.weir.testing.KernelTest;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -40,7 +41,7 @@ class KernelTypesTest {
     }
 
     private static int probe(Optional<String> types) {
-        try (BpfObject object = BpfObject.open("probe", PROBE, types)) {
+        try (BpfObject object = BpfObject.open("probe", MemorySegment.ofArray(PROBE), types)) {
             object.load();
             try (BpfProgram program = object.program("probe").loaded()) {
                 return program.run();

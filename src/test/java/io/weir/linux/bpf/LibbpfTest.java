@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -213,7 +214,7 @@ class LibbpfTest {
     @Test
     void the_xdp_has_frags_flag_of_a_program_can_be_cleared_before_loading() {
         object.close();
-        object = BpfObject.open("fixture", BpfObject.withoutFragments(elf));
+        object = BpfObject.open("fixture", BpfObject.withoutFragments(MemorySegment.ofArray(elf)), Optional.empty());
         object.load();
         try (BpfProgram first = object.program("first").loaded();
                 BpfProgram second = object.program("second").loaded();
