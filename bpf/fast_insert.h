@@ -48,9 +48,8 @@ static __always_inline struct port_set *choose_first_port(struct flow_entry *ent
 	*home = port_home(settings, &key);
 	set = port_set_of(*home);
 	if (set) {
-		(void)READ_ONCE(set->slots[0].flow); /* prefetch both cache lines of the port set */
-		(void)READ_ONCE(set->reservations);
-		/* Prefetch the flow's bucket now, so that it loads in parallel with the two prefetches above. */
+		port_set_prefetch(set);
+		/* Prefetch the flow's bucket now, so that it loads in parallel with the port set. */
 		prefetch_home_bucket(entry);
 	}
 	return set;

@@ -155,6 +155,41 @@ __noinline bool order_prefetch(__u32 first)
 	return true;
 }
 
+/* Returns the port index position for the flow in flow_orders[index], or NO_SLOT if the flow has no NAT source port. */
+__noinline int order_locate_port(__u32 index)
+{
+	const struct flow_order *order = bpf_map_lookup_elem(&flow_orders, &(__u32){ index });
+	struct port_key key;
+
+	if (!order || !order->source_port)
+		return NO_SLOT;
+	key = port_key_of(&(struct flow){
+		.vip = address_word(order->vip),
+		.address = address_word(order->target),
+		.port = order->target_port,
+		.protocol = order->protocol,
+		.source = order->source,
+		.source_port = order->source_port,
+	});
+	return port_home(settings_find(), &key);
+}
+
+/* Like order_prefetch(), for the port index entries of full NAT flows. */
+__noinline int order_prefetch_ports(__u32 first)
+{
+	int positions[PREFETCHED_ORDERS];
+
+	for (__u32 i = 0; i < PREFETCHED_ORDERS; i++)
+		positions[i] = order_locate_port(first + i);
+	for (__u32 i = 0; i < PREFETCHED_ORDERS; i++) {
+		const struct port_set *set = positions[i] < 0 ? NULL : port_set_of(positions[i]);
+
+		if (set)
+			port_set_prefetch(set);
+	}
+	return 0;
+}
+
 SEC("tc")
 int weir_order(struct __sk_buff *context)
 {
@@ -165,9 +200,12 @@ int weir_order(struct __sk_buff *context)
 		return 0;
 	state->jiffies = jiffies();
 #pragma clang loop unroll(disable)
-	for (__u32 i = 0; i < FLOW_ORDERS; i += PREFETCHED_ORDERS)
+	for (__u32 i = 0; i < FLOW_ORDERS; i += PREFETCHED_ORDERS) {
 		if (!order_prefetch(i))
 			break;
+		if (settings_find()->port_sets)
+			order_prefetch_ports(i);
+	}
 #pragma clang loop unroll(disable)
 	for (__u32 i = 0; i < FLOW_ORDERS; i++)
 		if (!order_run(i))

@@ -117,6 +117,13 @@ static __always_inline struct port_set *port_set_of(__u32 position)
 	return sets ? bpf_map_lookup_elem(sets, &index) : NULL;
 }
 
+/* Prefetches both cache lines of a set. */
+static __always_inline void port_set_prefetch(const struct port_set *set)
+{
+	(void)READ_ONCE(set->slots[0].flow);
+	(void)READ_ONCE(set->reservations);
+}
+
 static __always_inline union slot_word *slot_in(struct port_set *set, __u32 position)
 {
 	return (void *)&set->slots[at_most(position & ((1 << SLOT_BITS) - 1), PORT_SLOTS - 1)];

@@ -360,13 +360,18 @@ static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence
 /* Reserves the NAT source port of a flow that was copied from a peer or during an upgrade. Returns true on success. */
 static __always_inline bool port_adopt(struct flow_entry *entry, const struct settings *settings)
 {
+	struct port_set *set;
 	struct port_key key;
-	int position = NO_SLOT;
+	int position;
+	__u32 home;
 
 	if (!entry->flow.source_port)
 		return true;
 	key = port_key_of(&entry->flow);
-	if (!is_in(HALF_OPEN, entry->flow.state))
+	home = port_home(settings, &key);
+	set = port_set_of(home);
+	position = set ? port_reserve_vacant(set, home, key.source_port) : NO_SLOT;
+	if (position < 0 && !is_in(HALF_OPEN, entry->flow.state))
 		port_evict(&key, PORT_HALF_OPEN, entry->id, settings);
 #pragma clang loop unroll(disable)
 	for (int i = 0; i < RESERVE_TRIES && position < 0; i++)

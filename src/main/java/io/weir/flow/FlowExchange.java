@@ -274,7 +274,7 @@ final class FlowExchange {
         return new ReplicationStatus(
                 peers,
                 isInSync(),
-                index.flows().size(),
+                index.size(),
                 replicas.size(),
                 replicas.capacity(),
                 unprotected(),

@@ -5,6 +5,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * Computes a flow's fingerprint, a 64-bit hash that two nodes use to compare their flows. The hash is keyed with a
@@ -25,6 +26,14 @@ final class FlowFingerprint {
     private static final long DETAIL_MASK = (1 << DETAIL_BITS) - 1;
 
     private FlowFingerprint() {}
+
+    static long[] of(List<FlowRecord> flows, long secret) {
+        long[] fingerprints = new long[flows.size()];
+        for (int i = 0; i < fingerprints.length; i++) {
+            fingerprints[i] = of(flows.get(i), secret);
+        }
+        return fingerprints;
+    }
 
     static long of(FlowRecord flow, long secret) {
         long protocolAndPorts = ((long) flow.protocol().number() << 40)

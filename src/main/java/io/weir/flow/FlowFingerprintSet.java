@@ -59,11 +59,7 @@ final class FlowFingerprintSet {
     }
 
     long[] of(List<FlowRecord> flows) {
-        long[] fingerprints = new long[flows.size()];
-        for (int i = 0; i < fingerprints.length; i++) {
-            fingerprints[i] = of(flows.get(i));
-        }
-        return fingerprints;
+        return FlowFingerprint.of(flows, secret);
     }
 
     /** Prefetches the next few slots into the CPU cache. Call it on every loop iteration. */

@@ -4,7 +4,6 @@ import static io.weir.flow.Frames.require;
 
 import java.nio.ByteBuffer;
 import java.util.BitSet;
-import java.util.List;
 
 /** Parses the frames that {@link FlowFrameWriter} writes, and rejects any other input. */
 final class FlowFrameReader {
@@ -30,11 +29,13 @@ final class FlowFrameReader {
     }
 
     private static int versionOf(FlowFrame frame) {
-        List<FlowFrame.Change> all = frame instanceof FlowFrame.Changes changes ? changes.changes() : List.of();
-        return all.stream()
-                .mapToInt(change -> FlowFrameWriter.versionFor(change.flow()))
-                .max()
-                .orElse(FlowFrameWriter.VERSION);
+        int version = FlowFrameWriter.VERSION;
+        if (frame instanceof FlowFrame.Changes changes) {
+            for (FlowFrame.Change change : changes.changes()) { // a stream would be slow without the C2 JIT
+                version = Math.max(version, FlowFrameWriter.versionFor(change.flow()));
+            }
+        }
+        return version;
     }
 
     private static FlowFrame body(FlowFrameType type, ByteBuffer frame) {

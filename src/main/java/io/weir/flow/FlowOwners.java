@@ -39,7 +39,7 @@ record FlowOwners(
     /** Tells the peers that a flow has seen a FIN or RST. */
     void closeFlagsChanged(FlowRecord flow, long eventAt, long now) {
         // This event can arrive after the flow was deleted. Ignore it then, or the peers would recreate the flow.
-        if (index.flows().containsExact(index.flows().of(flow))) {
+        if (index.containsExact(flow)) {
             for (OutgoingStream peer : outgoing.values()) {
                 if (peer.link.readsCloseFlags()) {
                     peer.sendChange(true, flow, eventAt, now);
@@ -84,7 +84,7 @@ record FlowOwners(
 
     /** Returns the flow's hash bucket under this node's hash key. Each node has a different key. */
     int ownBucket(FlowRecord flow) {
-        return FlowFingerprint.bucket(index.flows().of(flow));
+        return FlowFingerprint.bucket(index.fingerprint(flow));
     }
 
     /** Reports this node's own flow as closed, because a peer has taken the flow over. */

@@ -2,9 +2,7 @@ package io.weir.flow;
 
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.EnumMap;
-import java.util.Map;
-import java.util.function.Function;
+import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -13,110 +11,137 @@ final class OwnFlowIndex {
 
     static final BitSet ALL = IntStream.range(0, FlowFingerprint.BUCKETS).collect(BitSet::new, BitSet::set, BitSet::or);
 
-    private final FlowFingerprintSet flows;
+    private static final FlowKind[] KINDS = FlowKind.values();
 
-    /** The flows that older Weir versions may not support, grouped by kind. */
-    private final Map<FlowKind, FlowFingerprintSet> byKind = new EnumMap<>(FlowKind.class);
+    private final long secret;
 
-    /** A cached lambda, to avoid one allocation per flow. */
-    private final Function<FlowKind, FlowFingerprintSet> newSet;
+    /**
+     * The flows, indexed by the ordinal of their {@link FlowKind}. The kinds are kept apart because an older peer
+     * receives only some of them. Each flow is in exactly one set.
+     */
+    private final FlowFingerprintSet[] byKind = new FlowFingerprintSet[KINDS.length];
 
-    /** The number of flows opened so far, indexed by the ordinal of their {@link FlowKind}. */
-    private final long[] opened = new long[FlowKind.values().length];
+    /** The number of flows opened so far, indexed like {@link #byKind}. */
+    private final long[] opened = new long[KINDS.length];
 
     /** @param secret the key for hashing flows, which keeps clients from causing collisions */
     OwnFlowIndex(long secret) {
-        this.flows = new FlowFingerprintSet(secret);
-        this.newSet = _ -> new FlowFingerprintSet(secret);
+        this.secret = secret;
+        Arrays.setAll(byKind, _ -> new FlowFingerprintSet(secret));
+    }
+
+    long fingerprint(FlowRecord flow) {
+        return FlowFingerprint.of(flow, secret);
     }
 
     void update(boolean open, FlowRecord flow) {
-        long fingerprint = flows.of(flow);
+        long fingerprint = fingerprint(flow);
         if (open) {
             put(flow, fingerprint);
             opened[flow.kind().ordinal()]++;
         } else {
-            removeFromKinds(fingerprint);
-            flows.remove(fingerprint);
-        }
-    }
-
-    private void removeFromKinds(long fingerprint) {
-        if (!byKind.isEmpty()) {
-            for (FlowFingerprintSet ofKind : byKind.values()) {
-                ofKind.remove(fingerprint);
+            for (FlowFingerprintSet flows : byKind) {
+                flows.remove(fingerprint);
             }
         }
     }
 
-    boolean contains(FlowRecord flow) {
-        return flows.size() > 0 && flows.contains(flows.of(flow));
+    private void put(FlowRecord flow, long fingerprint) {
+        FlowFingerprintSet ofKind = byKind[flow.kind().ordinal()];
+        ofKind.put(fingerprint);
+        // If the proxy's mode has changed, an earlier flow from the same client port can be of another kind.
+        for (FlowFingerprintSet flows : byKind) {
+            if (flows != ofKind && flows.size() > 0) {
+                flows.remove(fingerprint);
+            }
+        }
     }
 
-    /** Looks up the local flow with the same addresses and ports as {@code flow}, and returns its kind. */
+    /** Whether this node has a flow with the same protocol, client and VIP. */
+    boolean contains(FlowRecord flow) {
+        for (FlowFingerprintSet flows : byKind) {
+            if (flows.size() > 0 && flows.contains(fingerprint(flow))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Like {@link #contains}, but the target and the translation must match too. */
+    boolean containsExact(FlowRecord flow) {
+        long fingerprint = fingerprint(flow);
+        for (FlowFingerprintSet flows : byKind) {
+            if (flows.containsExact(fingerprint)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Looks up the local flow with the same protocol, client and VIP. Returns its kind, or PLAIN if there is none. */
     FlowKind kindOf(FlowRecord flow) {
-        long fingerprint = flows.of(flow);
-        return byKind.entrySet().stream()
-                .filter(ofKind -> ofKind.getValue().contains(fingerprint))
-                .map(Map.Entry::getKey)
+        long fingerprint = fingerprint(flow);
+        return Arrays.stream(KINDS)
+                .filter(kind -> byKind[kind.ordinal()].contains(fingerprint))
                 .findAny()
                 .orElse(FlowKind.PLAIN);
     }
 
     /** Starts a scan of the flow table. {@link #endScan} will remove the flows that the scan does not find. */
     void beginScan(long maxFlows) {
-        flows.beginMark(maxFlows);
-        byKind.values().forEach(ofKind -> ofKind.beginMark(maxFlows));
+        Arrays.stream(byKind).forEach(flows -> flows.beginMark(maxFlows));
     }
 
-    void put(FlowRecord flow, long fingerprint) {
-        flows.put(fingerprint);
-        removeFromKinds(fingerprint);
-        FlowKind kind = flow.kind();
-        if (kind != FlowKind.PLAIN) {
-            byKind.computeIfAbsent(kind, newSet).put(fingerprint);
+    /** Adds the flows that a scan has found, and returns their fingerprints in the same order. */
+    long[] putScanned(List<FlowRecord> batch) {
+        long[] fingerprints = FlowFingerprint.of(batch, secret);
+        FlowFingerprintSet[] nonEmpty =
+                Arrays.stream(byKind).filter(flows -> flows.size() > 0).toArray(FlowFingerprintSet[]::new);
+        for (int i = 0; i < fingerprints.length; i++) {
+            for (FlowFingerprintSet flows : nonEmpty) {
+                flows.prefetch(fingerprints, i);
+            }
+            put(batch.get(i), fingerprints[i]);
         }
+        return fingerprints;
     }
 
     /** Ends a table scan. Removes each flow that the scan did not find, because its close event must have been lost. */
     void endScan() {
-        byKind.values().forEach(ofKind -> ofKind.sweep(ALL));
-        flows.sweep(ALL);
+        Arrays.stream(byKind).forEach(flows -> flows.sweep(ALL));
     }
 
-    FlowFingerprintSet flows() {
-        return flows;
+    int size() {
+        return Arrays.stream(byKind).mapToInt(FlowFingerprintSet::size).sum();
     }
 
     void clear() {
-        flows.clear();
-        byKind.values().forEach(FlowFingerprintSet::clear);
+        Arrays.stream(byKind).forEach(FlowFingerprintSet::clear);
     }
 
-    /** The flows that this node sends to one peer. Flows that the peer does not support are omitted. */
-    record View(OwnFlowIndex index, FlowKind holds) {
+    /** The flows that this node sends to one peer. Kinds after {@code newestKind} are omitted. */
+    record View(OwnFlowIndex index, FlowKind newestKind) {
 
         boolean includes(FlowRecord flow) {
-            return holds.covers(flow.kind());
+            return newestKind.covers(flow.kind());
         }
 
-        private Stream<FlowFingerprintSet> omittedSets() {
-            return index.byKind.entrySet().stream()
-                    .filter(ofKind -> !holds.covers(ofKind.getKey()))
-                    .map(Map.Entry::getValue);
+        private Stream<FlowFingerprintSet> includedSets() {
+            return Arrays.stream(index.byKind, 0, newestKind.ordinal() + 1).filter(flows -> flows.size() > 0);
         }
 
         int omittedCount() {
-            return omittedSets().mapToInt(FlowFingerprintSet::size).sum();
+            return index.size()
+                    - includedSets().mapToInt(FlowFingerprintSet::size).sum();
         }
 
         /** Counts the flows opened since startup, excluding flows that the peer does not support. */
         long opens() {
-            return Arrays.stream(index.opened, 0, holds.ordinal() + 1).sum();
+            return Arrays.stream(index.opened, 0, newestKind.ordinal() + 1).sum();
         }
 
         long secret() {
-            return index.flows.secret();
+            return index.secret;
         }
 
         Digest digest() {
@@ -124,18 +149,18 @@ final class OwnFlowIndex {
         }
 
         int[] counts() {
-            int[] counts = index.flows.counts();
-            omittedSets()
+            int[] counts = new int[FlowFingerprint.BUCKETS];
+            includedSets()
                     .map(FlowFingerprintSet::counts)
-                    .forEach(omitted -> Arrays.setAll(counts, bucket -> counts[bucket] - omitted[bucket]));
+                    .forEach(ofKind -> Arrays.setAll(counts, bucket -> counts[bucket] + ofKind[bucket]));
             return counts;
         }
 
         long[] sums() {
-            long[] sums = index.flows.sums();
-            omittedSets()
+            long[] sums = new long[FlowFingerprint.BUCKETS];
+            includedSets()
                     .map(FlowFingerprintSet::sums)
-                    .forEach(omitted -> Arrays.setAll(sums, bucket -> sums[bucket] ^ omitted[bucket]));
+                    .forEach(ofKind -> Arrays.setAll(sums, bucket -> sums[bucket] ^ ofKind[bucket]));
             return sums;
         }
     }

@@ -34,11 +34,7 @@ final class TableSync implements AutoCloseable {
         lastBatchAt = now;
         List<FlowRecord> batch = new ArrayList<>();
         boolean hasMore = walk.next(batch::add);
-        long[] fingerprints = index.flows().of(batch);
-        for (int i = 0; i < fingerprints.length; i++) {
-            index.flows().prefetch(fingerprints, i);
-            index.put(batch.get(i), fingerprints[i]);
-        }
+        long[] fingerprints = index.putScanned(batch);
         for (OutgoingStream peer : peers) {
             for (int i = 0; i < fingerprints.length; i++) {
                 peer.onScanned(batch.get(i), fingerprints[i], now);

@@ -103,6 +103,7 @@ public final class FlowCommandCodec {
             proxyNumbers = new HashMap<>();
             latest.forEach((number, name) -> proxyNumbers.put(name, number));
         } else if (proxy.equals(lastProxy)) {
+            lastProxy = proxy; // a frame's flows share this instance, so the next equals() returns at once
             return lastProxyNumber;
         }
         lastProxy = proxy;

@@ -17,7 +17,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -59,10 +58,14 @@ public final class SourceTable {
      * one scan of the flows, because indices are reused.
      */
     public static IntFunction<IpAddress> reader(BpfMaps maps) {
-        Map<Integer, IpAddress> cache = new HashMap<>();
-        Function<Integer, IpAddress> read = number ->
-                address(maps.map(MapShape.SOURCES).get(number)).orElse(new IpAddress(IpAddress.Family.V4, 0, 0));
-        return number -> cache.computeIfAbsent(number, read);
+        IpAddress[] cache = new IpAddress[FlowAbi.SOURCE_VIP + 1];
+        return number -> {
+            if (cache[number] == null) {
+                cache[number] = address(maps.map(MapShape.SOURCES).get(number))
+                        .orElse(new IpAddress(IpAddress.Family.V4, 0, 0));
+            }
+            return cache[number];
+        };
     }
 
     private static Optional<IpAddress> address(MemorySegment value) {
