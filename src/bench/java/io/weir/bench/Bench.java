@@ -1,5 +1,6 @@
 package io.weir.bench;
 
+import io.weir.model.Mode;
 import io.weir.testing.Leftovers;
 import io.weir.testing.Run;
 import java.io.IOException;
@@ -18,8 +19,14 @@ public final class Bench {
     /** The prefix of the names of all resources that the benchmarks create. */
     static final String NAME = "weirbench";
 
-    private static final List<ControlBenchmark> CONTROL =
-            List.of(new Starts(), new JavaApi(), new ManyTargets(), new ManyConnections());
+    private static final List<ControlBenchmark> CONTROL = List.of(
+            new Starts(),
+            new JavaApi(),
+            new ManyTargets(Mode.NAT),
+            new ManyTargets(Mode.FULL_NAT),
+            new ManyVips(),
+            new ManyConnections(Mode.NAT),
+            new ManyConnections(Mode.FULL_NAT));
 
     private Bench() {}
 

@@ -1,13 +1,19 @@
 package io.weir.bench;
 
+import io.weir.lab.Await;
 import io.weir.testing.BackgroundProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** Simulates many targets with a single nginx server, for benchmarks of health checks. */
 final class CheckedTargets {
+
+    static final String SETTINGS = ":health-check-enabled true :metrics {:enabled true} :admin-api {:enabled true}";
+    static final String SCRAPE_COMMAND = "curl -sf http://127.0.0.1:9090/metrics";
 
     private static final String NGINX_CONFIG = """
             daemon off;
@@ -30,6 +36,27 @@ final class CheckedTargets {
         site.shell(lane.role(), "ip link set lo up; ip route add 10.3.0.0/16 via " + lane.backend());
         site.shell(Site.BACKEND, "ip link set lo up; ip route add local 10.3.0.0/16 dev lo");
         return lane;
+    }
+
+    /** Makes the backend drop the packets for all targets, so that every check times out. */
+    static void stopAnswering(Site site) {
+        site.shell(Site.BACKEND, "ip route del local 10.3.0.0/16 dev lo; ip route add blackhole 10.3.0.0/16");
+    }
+
+    /** Waits until a node with {@link #SETTINGS} has checked this many targets. */
+    static void awaitChecks(Site site, Site.Lane lane, int targets) {
+        String countCommand = SCRAPE_COMMAND + " | grep -c '^lb_health_check_latency_seconds_count' || true";
+        Await.until(
+                "all targets are checked",
+                () -> site.shell(lane.role(), countCommand).strip().equals(String.valueOf(targets)));
+    }
+
+    /** Returns consecutive targets in EDN syntax. {@code weightDelta} is added to the weight of the first one. */
+    static String group(int first, int count, int weightDelta) {
+        return IntStream.range(first, first + count)
+                .mapToObj(i -> "{:ip \"10.3.%d.%d\" :port 8080 :weight %d}"
+                        .formatted(i / 250, 1 + i % 250, i == first ? 10 + weightDelta : 10))
+                .collect(Collectors.joining(" ", "[", "]"));
     }
 
     /** Starts one nginx in the backend's namespace, which answers for all target addresses. */

@@ -43,6 +43,7 @@ final class FlowTable implements AutoCloseable {
     private final BenchObject object;
     private final MappedArray walks;
     private final StructMemory walk;
+    private int firstFlow;
 
     /**
      * Loads the benchmark programs in table.bpf.c, which operate on existing BPF maps.
@@ -117,6 +118,11 @@ final class FlowTable implements AutoCloseable {
         MemorySegment.copy(bytes, 0, destination, ValueLayout.JAVA_BYTE, offset, bytes.length);
     }
 
+    /** Makes {@link #add} skip the client and source ports that an earlier call used for this many flows. */
+    void skip(int flows) {
+        firstFlow = Math.ceilDiv(flows, FLOWS_PER_RUN) * FLOWS_PER_RUN;
+    }
+
     /**
      * Adds established flows.
      *
@@ -139,7 +145,7 @@ final class FlowTable implements AutoCloseable {
         FlowAbi.Flow.ACKNOWLEDGMENT.set(flow, jiffies);
 
         customizer.accept(flow);
-        walk.set("next", 0);
+        walk.set("next", firstFlow);
         walk.set("targets", targets);
         walk.set("missed", 0);
         int runs = Math.ceilDiv(count, FLOWS_PER_RUN);

@@ -1,9 +1,13 @@
 package io.weir.bench;
 
+import static io.weir.dataplane.abi.Addresses.ownAddress;
+
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.linux.bpf.BpfMap;
+import io.weir.model.IpAddress;
+import io.weir.model.Mode;
 import io.weir.model.Plural;
 import io.weir.testing.Leftovers;
 import java.io.IOException;
@@ -16,13 +20,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalDouble;
 
-/** Measures two operations that take longer with more connections: joining a cluster, and listing connections. */
-final class ManyConnections implements ControlBenchmark {
+/**
+ * Measures two operations that take longer with more connections: joining a cluster, and listing connections.
+ *
+ * @param mode NAT or full NAT
+ */
+record ManyConnections(Mode mode) implements ControlBenchmark {
 
     private static final int MILLION = 1_000_000;
-
-    private static final Addresses OTHER_CLIENTS = new Addresses(
-            Addresses.V4.family(), Addresses.bytes("10.128.0.0"), Addresses.V4.vip(), Addresses.V4.target());
 
     private static final String BY_API = "listing half by the API";
     private static final String FROM_PINS = "listing half from the pins";
@@ -30,19 +35,20 @@ final class ManyConnections implements ControlBenchmark {
 
     @Override
     public String name() {
-        return "connections";
+        return mode == Mode.NAT ? "connections" : "connections-full-nat";
     }
 
     @Override
     public String description() {
         return "Two processes with the program's own JVM options, a keyring, and a router between them, with offloads on, as on a real NIC. One gets half of the"
                 + " connections, 'weir connections --limit' lists them into a pipe, and it gets the rest. Then the other is started; the time"
-                + " runs from its command until it says that it is ready. With --long, also ten million connections.";
+                + " runs from its command until it says that it is ready. With --long, NAT also runs with ten million connections.";
     }
 
     @Override
     public List<Integer> sizes(Effort effort) {
-        return effort.equals(Effort.LONG)
+        // In full NAT, ten million connections to one target would need more source addresses than a node supports.
+        return effort.equals(Effort.LONG) && mode == Mode.NAT
                 ? List.of(MILLION / 10, MILLION, 10 * MILLION)
                 : List.of(MILLION / 10, MILLION);
     }
@@ -67,10 +73,10 @@ final class ManyConnections implements ControlBenchmark {
             Site.Lane second = lane(site, "second");
             try (WeirProcess activeNode = startNode(checkout, site, first, second, keyring, connections)) {
                 int half = Math.ceilDiv(connections, 2);
-                addFlows(activeNode, Addresses.V4, half);
+                addFlows(activeNode, 0, half);
                 Row byApi = timeListing(checkout, site, first, BY_API, "--url http://127.0.0.1:8081", half);
                 Row fromPins = timeListing(checkout, site, first, FROM_PINS, "--pin-path " + activeNode.pins(), half);
-                addFlows(activeNode, OTHER_CLIENTS, half);
+                addFlows(activeNode, half, half);
                 long start = System.nanoTime();
                 try (WeirProcess joiningNode = startNode(checkout, site, second, first, keyring, connections)) {
                     joiningNode.awaitReady();
@@ -97,31 +103,40 @@ final class ManyConnections implements ControlBenchmark {
         return lane;
     }
 
-    private static WeirProcess startNode(
+    private WeirProcess startNode(
             Checkout checkout, Site site, Site.Lane lane, Site.Lane peer, Path keyring, int connections) {
-        return new WeirProcess(checkout, site.path(lane.role()), lane.role(), """
-                [{:name "web" :listen {:interfaces ["client0"] :address "192.0.2.1" :port 80}
-                  :default-target {:ip "172.16.2.2" :port 8080}}]""", """
+        String proxies = """
+                [{:name "web" :listen {:interfaces ["client0"] :address "192.0.2.1" :port 80} %s
+                  :default-target {:ip "172.16.2.2" :port 8080}}]""".formatted(mode == Mode.NAT ? "" : ":mode :full-nat");
+        return new WeirProcess(checkout, site.path(lane.role()), lane.role(), proxies, """
                 :admin-api {:enabled true} :connection-timeout-sec 86400 :max-connections %d
                 :cluster {:enabled true :node-id "%s" :bind-address "10.2.%d.1" :seeds ["10.2.%d.1:7946"] :keyring-file "%s"}""".formatted(
                         connections + connections / 4, lane.role(), lane.number(), peer.number(), keyring));
     }
 
-    private static void addFlows(WeirProcess weir, Addresses addresses, int connections) throws IOException {
+    private void addFlows(WeirProcess weir, int existing, int connections) throws IOException {
         Map<String, BpfMap> maps = new PinnedMaps(weir.pins()).openAll();
         try (Driver driver = new Driver();
                 FlowTable table = new FlowTable(weir.checkout(), maps::get)) {
+            if (mode == Mode.FULL_NAT) {
+                addSources(maps.get(MapShape.SOURCES), existing + connections);
+            }
+            table.skip(existing);
             // The node has one proxy and one target. Both have ID 1.
-            table.add(
-                    addresses,
-                    WeirTables.TCP,
-                    connections,
-                    1,
-                    0,
-                    driver.jiffies(),
-                    flow -> FlowAbi.Flow.PROXY.set(flow, 0, 1));
+            table.add(Addresses.V4, WeirTables.TCP, connections, 1, 0, driver.jiffies(), flow -> {
+                FlowAbi.Flow.PROXY.set(flow, 0, 1);
+                FlowAbi.Flow.MODE.set(flow, mode == Mode.NAT ? FlowAbi.MODE_NAT : FlowAbi.MODE_FULL_NAT);
+            });
         } finally {
             maps.values().forEach(BpfMap::close);
+        }
+    }
+
+    /** Writes the source addresses that {@link FlowTable#add} gives to full NAT flows. Their IDs start at 1. */
+    private static void addSources(BpfMap sources, int connections) {
+        for (int i = 0; i <= Math.ceilDiv(connections, 1 << Addresses.PORT_BITS); i++) {
+            byte[] address = Addresses.V4.translated().clientOf(i << Addresses.PORT_BITS);
+            sources.put(i + 1, ownAddress(IpAddress.ofBytes(address)));
         }
     }
 

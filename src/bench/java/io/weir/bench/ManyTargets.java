@@ -1,6 +1,6 @@
 package io.weir.bench;
 
-import io.weir.lab.Await;
+import io.weir.model.Mode;
 import io.weir.model.Plural;
 import io.weir.testing.BackgroundProcess;
 import io.weir.testing.Leftovers;
@@ -13,13 +13,16 @@ import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Measures the cost of querying a node that has 100 to 16,000 targets (nearly the data path's limit). */
-final class ManyTargets implements ControlBenchmark {
+/**
+ * Measures the cost of querying a node that has 100 to 16,000 targets (nearly the data path's limit).
+ *
+ * @param mode NAT or full NAT
+ */
+record ManyTargets(Mode mode) implements ControlBenchmark {
 
     private static final int MIN_TARGETS = 100;
     private static final int MAX_TARGETS = 16_000;
     private static final int TARGETS_PER_PROXY = 10;
-    private static final String METRICS = "curl -sf http://127.0.0.1:9090/metrics";
 
     private static final String SCRAPE = "scrape";
     private static final String STATUS = "weir status";
@@ -34,7 +37,7 @@ final class ManyTargets implements ControlBenchmark {
 
     @Override
     public String name() {
-        return "targets";
+        return mode == Mode.NAT ? "targets" : "targets-full-nat";
     }
 
     @Override
@@ -81,13 +84,16 @@ final class ManyTargets implements ControlBenchmark {
         if (targets % TARGETS_PER_PROXY != 0) {
             throw new IllegalArgumentException("the size must be a multiple of " + TARGETS_PER_PROXY);
         }
-        String settings = ":health-check-enabled true :metrics {:enabled true} :admin-api {:enabled true}";
         Path directory = Files.createTempDirectory(Leftovers.ownName(Bench.NAME) + "-targets");
         try (Site site = new Site()) {
-            Site.Lane lane = CheckedTargets.lane(site, name());
+            Site.Lane lane = CheckedTargets.lane(site, "targets");
             try (BackgroundProcess _ = CheckedTargets.startNginx(site, directory);
                     WeirProcess weir = new WeirProcess(
-                            checkout, site.path(lane.role()), lane.role(), proxies(lane, targets, 0), settings)) {
+                            checkout,
+                            site.path(lane.role()),
+                            lane.role(),
+                            proxies(lane, targets, 0),
+                            CheckedTargets.SETTINGS)) {
                 return measure(site, lane, weir, targets, effort);
             }
         } finally {
@@ -95,15 +101,12 @@ final class ManyTargets implements ControlBenchmark {
         }
     }
 
-    private static List<Row> measure(Site site, Site.Lane lane, WeirProcess weir, int targets, Effort effort) {
-        String countCommand = METRICS + " | grep -c '^lb_health_check_latency_seconds_count' || true";
-        Await.until(
-                "all targets are checked",
-                () -> site.shell(lane.role(), countCommand).strip().equals(String.valueOf(targets)));
+    private List<Row> measure(Site site, Site.Lane lane, WeirProcess weir, int targets, Effort effort) {
+        CheckedTargets.awaitChecks(site, lane, targets);
         CommandTimer timer = new CommandTimer(site, lane, weir, effort.bulkRounds());
         IntConsumer change = round -> weir.writeConfig(proxies(lane, targets, 1 + round));
         return List.of(
-                Row.of(SCRAPE, "s", WEIR, timer.timeShell(METRICS, _ -> {})),
+                Row.of(SCRAPE, "s", WEIR, timer.timeShell(CheckedTargets.SCRAPE_COMMAND, _ -> {})),
                 Row.of(STATUS, "s", WEIR, timer.timeWeir("status", _ -> {})),
                 Row.of(RESIDENT, "MB", WEIR, timer.peakMegabytes),
                 Row.of("weir health", "s", WEIR, timer.timeWeir("health", _ -> {})),
@@ -145,18 +148,17 @@ final class ManyTargets implements ControlBenchmark {
     }
 
     /** Returns the proxies' configuration. {@code weightDelta} is added to the weight of each proxy's first target. */
-    private static String proxies(Site.Lane lane, int targets, int weightDelta) {
+    private String proxies(Site.Lane lane, int targets, int weightDelta) {
+        String modeKey = mode == Mode.NAT ? "" : " :mode :full-nat";
         return IntStream.range(0, targets / TARGETS_PER_PROXY)
                 .mapToObj(i ->
-                        "{:name \"p%d\" :listen {:interfaces [\"client0\"] :address \"%s\" :port %d} :default-target %s}"
-                                .formatted(i, lane.vip(), 1000 + i, group(i * TARGETS_PER_PROXY, weightDelta)))
+                        "{:name \"p%d\" :listen {:interfaces [\"client0\"] :address \"%s\" :port %d} :default-target %s%s}"
+                                .formatted(
+                                        i,
+                                        lane.vip(),
+                                        1000 + i,
+                                        CheckedTargets.group(i * TARGETS_PER_PROXY, TARGETS_PER_PROXY, weightDelta),
+                                        modeKey))
                 .collect(Collectors.joining("\n", "[", "]"));
-    }
-
-    private static String group(int first, int weightDelta) {
-        return IntStream.range(first, first + TARGETS_PER_PROXY)
-                .mapToObj(i -> "{:ip \"10.3.%d.%d\" :port 8080 :weight %d}"
-                        .formatted(i / 250, 1 + i % 250, i == first ? 10 + weightDelta : 10))
-                .collect(Collectors.joining(" ", "[", "]"));
     }
 }

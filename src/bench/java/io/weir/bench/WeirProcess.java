@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -94,6 +95,13 @@ final class WeirProcess implements AutoCloseable {
 
     long cpuNanos() {
         return daemon.cpuNanos();
+    }
+
+    /** Less precise than {@link #cpuNanos}, but includes the threads that have ended. */
+    Duration totalCpuTime() {
+        return ProcessHandle.of(daemon.pid())
+                .flatMap(process -> process.info().totalCpuDuration())
+                .orElseThrow();
     }
 
     double residentMegabytes() {
