@@ -1,5 +1,6 @@
 package io.weir.probe;
 
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.CheckOptions;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
@@ -11,7 +12,6 @@ import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
-import java.net.NetworkInterface;
 import java.net.Proxy;
 import java.net.Socket;
 import java.nio.ByteBuffer;
@@ -170,12 +170,10 @@ final class CheckConnection implements AutoCloseable {
         if (zone.isEmpty()) {
             return new InetSocketAddress(endpoint.address().toInetAddress(), endpoint.port());
         }
-        NetworkInterface link = NetworkInterface.getByName(zone.get());
-        if (link == null) {
-            throw new NoInterfaceException("this host has no interface " + zone.get());
-        }
+        int index = NetworkInterfaces.index(zone.get())
+                .orElseThrow(() -> new NoInterfaceException("this host has no interface " + zone.get()));
         return new InetSocketAddress(
-                Inet6Address.getByAddress(null, endpoint.address().bytes(), link.getIndex()), endpoint.port());
+                Inet6Address.getByAddress(null, endpoint.address().bytes(), index), endpoint.port());
     }
 
     private Duration elapsed() {

@@ -1,5 +1,8 @@
 package io.weir.probe;
 
+import io.weir.linux.KernelException;
+import io.weir.linux.net.NetworkInterfaces;
+import io.weir.linux.net.RoutingTable;
 import io.weir.probe.CheckConnection.NoInterfaceException;
 import io.weir.probe.CheckConnection.Phase;
 import java.io.EOFException;
@@ -7,14 +10,17 @@ import java.io.IOException;
 import java.net.BindException;
 import java.net.ConnectException;
 import java.net.DatagramSocket;
+import java.net.Inet6Address;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.NetworkInterface;
 import java.net.NoRouteToHostException;
 import java.net.PortUnreachableException;
 import java.net.SocketException;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
 import javax.net.ssl.SSLException;
 
 /** Finds out why a connection failed. Errors that share one JDK exception class are told apart by their message. */
@@ -53,11 +59,26 @@ final class FailureClassifier {
             } catch (SocketException noRoute) {
                 return unreachable(failed, NO_ROUTE);
             }
-            NetworkInterface link = NetworkInterface.getByInetAddress(socket.getLocalAddress());
-            boolean isDown = link != null && !link.isUp();
-            return isDown ? unreachable(failed, "this host has no link on " + link.getName()) : failed;
-        } catch (SocketException noDescriptor) {
+            return outgoingInterface(destination.getAddress())
+                    .filter(name -> !NetworkInterfaces.isUp(name))
+                    .map(name -> unreachable(failed, "this host has no link on " + name))
+                    .orElse(failed);
+        } catch (SocketException | KernelException noDescriptor) {
             return failed;
+        }
+    }
+
+    /**
+     * Avoids {@link java.net.NetworkInterface}, which reads every address of the host on each call. With hundreds of
+     * VIPs, that would exhaust the CPUs when many checks fail at once.
+     */
+    private static Optional<String> outgoingInterface(InetAddress destination) {
+        if (destination instanceof Inet6Address scoped && scoped.getScopeId() != 0) {
+            return NetworkInterfaces.name(scoped.getScopeId());
+        }
+        try (RoutingTable routes = new RoutingTable()) {
+            OptionalInt index = routes.interfaceTo(destination.getAddress());
+            return index.isPresent() ? NetworkInterfaces.name(index.getAsInt()) : Optional.empty();
         }
     }
 

@@ -3,6 +3,7 @@ package io.weir.linux.net;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
 import io.weir.linux.Descriptor;
 import io.weir.linux.KernelException;
@@ -29,6 +30,7 @@ public final class NetworkInterfaces {
 
     private static final int NAME_BYTES = 16;
     private static final int REQUEST_BYTES = 40;
+    private static final int SIOCGIFFLAGS = 0x8913;
     private static final int SIOCETHTOOL = 0x8946;
     private static final int ETHTOOL_GDRVINFO = 3;
     private static final int ETHTOOL_GFLAGS = 0x25;
@@ -63,6 +65,12 @@ public final class NetworkInterfaces {
         return indices;
     }
 
+    /** Whether the interface exists, is up and has a carrier. */
+    public static boolean isUp(String name) {
+        MemorySegment request = request(name);
+        return ioctl(SIOCGIFFLAGS, request) && (request.get(JAVA_SHORT, NAME_BYTES) & NetworkLink.IFF_RUNNING) != 0;
+    }
+
     /** Returns an interface's driver name from ethtool, such as "virtio_net"; empty if there is none, as for lo. */
     public static Optional<String> driver(String name) {
         return ethtool(name, ETHTOOL_GDRVINFO, DRIVER_INFO_BYTES)
@@ -88,19 +96,30 @@ public final class NetworkInterfaces {
 
     /** Runs an ethtool command, and returns a copy of the resulting struct; empty if the driver refuses. */
     private static Optional<MemorySegment> ethtool(String name, int command, int structBytes) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment struct = arena.allocate(structBytes, 8);
+            struct.set(JAVA_INT, 0, command);
+            MemorySegment request = request(name);
+            request.set(ADDRESS, NAME_BYTES, struct);
+            return ioctl(SIOCETHTOOL, request)
+                    ? Optional.of(MemorySegment.ofArray(struct.toArray(JAVA_INT)))
+                    : Optional.empty();
+        }
+    }
+
+    /** Returns a {@code struct ifreq} for the interface. */
+    private static MemorySegment request(String name) {
         byte[] text = name.getBytes(StandardCharsets.UTF_8);
         if (text.length >= NAME_BYTES) {
             throw new IllegalArgumentException("'" + name + "' is too long for an interface: 15 characters at most");
         }
-        try (Descriptor socket = Libc.socket("opening a socket", Libc.AF_INET, Libc.SOCK_DGRAM_CLOEXEC, 0);
-                Arena arena = Arena.ofConfined()) {
-            MemorySegment struct = arena.allocate(structBytes, 8);
-            struct.set(JAVA_INT, 0, command);
-            MemorySegment request = arena.allocate(REQUEST_BYTES, 8).copyFrom(MemorySegment.ofArray(text));
-            request.set(ADDRESS, NAME_BYTES, struct);
-            return IOCTL.callErrno(socket.number(), (long) SIOCETHTOOL, request) < 0
-                    ? Optional.empty()
-                    : Optional.of(MemorySegment.ofArray(struct.toArray(JAVA_INT)));
+        return NativeFunction.struct(REQUEST_BYTES).copyFrom(MemorySegment.ofArray(text));
+    }
+
+    /** Returns whether the call succeeded. */
+    private static boolean ioctl(long command, MemorySegment request) {
+        try (Descriptor socket = Libc.socket("opening a socket", Libc.AF_INET, Libc.SOCK_DGRAM_CLOEXEC, 0)) {
+            return IOCTL.callErrno(socket.number(), command, request) >= 0;
         }
     }
 }

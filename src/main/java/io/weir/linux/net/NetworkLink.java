@@ -39,7 +39,7 @@ public record NetworkLink(
     private static final int IFINFOMSG_BYTES = 16;
 
     static final int IFF_UP = 1;
-    private static final int IFF_RUNNING = 1 << 6;
+    static final int IFF_RUNNING = 1 << 6;
 
     private static final int IFLA_ADDRESS = 1;
     static final int IFLA_IFNAME = 3;

@@ -5,7 +5,9 @@ import io.weir.admin.metrics.CheckLatencies;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.HealthChanged.Result;
 import io.weir.engine.loop.Engine;
+import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
+import io.weir.model.Settings;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.HealthTrack.Status;
 import io.weir.probe.CheckResult;
@@ -14,6 +16,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 final class EngineReporter implements HealthProber.Sink {
 
@@ -21,6 +25,9 @@ final class EngineReporter implements HealthProber.Sink {
     final CheckLatencies latencies = new CheckLatencies();
     private final Map<ProxyTarget, Result> lastFailures = new ConcurrentHashMap<>();
     private final Set<ProxyTarget> reportedUnhealthy = ConcurrentHashMap.newKeySet();
+
+    /** Only circuit breakers count single failures. Reporting the others would keep the engine busy in an outage. */
+    private volatile Set<String> proxiesWithBreaker = Set.of();
 
     EngineReporter(Engine engine) {
         this.engine = engine;
@@ -48,7 +55,7 @@ final class EngineReporter implements HealthProber.Sink {
         Result failure =
                 new Result(Status.UNHEALTHY, failed.message(), failed.error().isLocalFault());
         lastFailures.put(target, failure);
-        if (!failure.isLocalFault()) {
+        if (!failure.isLocalFault() && proxiesWithBreaker.contains(target.proxy())) {
             engine.report(new Event.ChecksFailed(Map.of(target, 1L)));
         }
         // The target may stay unhealthy while the cause changes. Tell the engine if the fault has moved from the target
@@ -72,6 +79,13 @@ final class EngineReporter implements HealthProber.Sink {
                     new Result(Status.UNHEALTHY, engine.state().checks().error(target));
             report(target, lastFailures.getOrDefault(target, restored));
         }
+    }
+
+    void updateBreakers(Stream<Proxy> proxies, Settings settings) {
+        proxiesWithBreaker = proxies.filter(
+                        proxy -> proxy.circuitBreaker(settings).enabled())
+                .map(Proxy::name)
+                .collect(Collectors.toSet());
     }
 
     /** Keeps only the given targets, so that entries for removed targets do not pile up. */

@@ -23,6 +23,7 @@ import io.weir.model.ProxyTarget;
 import io.weir.model.Subscription;
 import io.weir.node.discovery.NoSources;
 import io.weir.node.operations.EngineOperations;
+import io.weir.policy.Circuit;
 import io.weir.policy.HealthTrack;
 import io.weir.probe.CheckError;
 import io.weir.probe.CheckResult;
@@ -134,6 +135,18 @@ class TargetProbesTest {
 
         await(() -> engine.state().checks().error(unreachable).equals("any text"));
         assertThat(engine.state().checks().localFaults()).containsExactly(unreachable);
+    }
+
+    @Test
+    void failed_checks_open_a_circuit_breaker_that_a_reload_has_enabled() throws Exception {
+        String targets = target(LIVE, 50, "") + target(DEAD, 50, "");
+        start(config(true, targets));
+        await(() -> weights().equals(List.of(100, 0)));
+
+        loadBalancer.apply(
+                config(true, targets, ":circuit-breaker {:enabled true :error-threshold 1 :min-requests 1}"));
+
+        await(() -> engine.state().circuit(new ProxyTarget("web", endpoint(DEAD))) instanceof Circuit.Open);
     }
 
     @Test
@@ -360,9 +373,13 @@ class TargetProbesTest {
     }
 
     private static Desired config(boolean checksEnabled, String targets) {
+        return config(checksEnabled, targets, "");
+    }
+
+    private static Desired config(boolean checksEnabled, String targets, String settings) {
         return ConfigFile.parse(
                 "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :port 80} :default-target [" + targets
-                        + "]}] :settings {:health-check-enabled " + checksEnabled
+                        + "]}] :settings {:health-check-enabled " + checksEnabled + " " + settings
                         + " :health-check-defaults {:interval-ms 1000 :timeout-ms 500 :unhealthy-threshold 1}}}",
                 "config.edn");
     }
