@@ -2,8 +2,10 @@
 package io.weir.model;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A node's BGP sessions, and the routes that the node announces for its VIPs and source NAT addresses.
@@ -118,8 +120,10 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
         if (!sessions.stream().allMatch(Session::established)) {
             return Optional.empty();
         }
+        Set<String> exported = new HashSet<>(); // isExported() would search a list for each VIP
+        sessions.forEach(session -> exported.addAll(session.exported()));
         for (Vip vip : vips) {
-            if (vip.isAnnounced() && !isExported(vip)) {
+            if (vip.isAnnounced() && !exported.contains(vip.address().toString())) {
                 return Optional.of("BIRD does not announce the VIP " + vip.address() + ": its file needs the"
                         + " :route-table and a session of that family, as 'weir setup --bgp' writes it");
             }

@@ -26,12 +26,21 @@ public record BlackholeRoutes(int metric) {
 
     public List<RoutingTable.Route> all() {
         List<RoutingTable.Route> routes = new ArrayList<>();
-        RoutingTable.forEach(route -> {
-            if (route.protocol() == PROTOCOL && route.priority() == metric) {
-                routes.add(route);
-            }
-        });
+        RoutingTable.forEach(route -> addIfOwn(route, routes));
         return routes;
+    }
+
+    /** Returns this instance's routes in one table. Unlike {@link #all}, this is fast on a host with a full BGP table. */
+    public List<RoutingTable.Route> inTable(int table) {
+        List<RoutingTable.Route> routes = new ArrayList<>();
+        RoutingTable.forEachIn(table, route -> addIfOwn(route, routes));
+        return routes;
+    }
+
+    private void addIfOwn(RoutingTable.Route route, List<RoutingTable.Route> routes) {
+        if (route.protocol() == PROTOCOL && route.priority() == metric) {
+            routes.add(route);
+        }
     }
 
     /** Adds a blackhole route. An existing route is not replaced, so the kernel sends no needless change event. */

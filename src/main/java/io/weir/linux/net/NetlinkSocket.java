@@ -25,6 +25,8 @@ public final class NetlinkSocket implements AutoCloseable {
     static final int NETLINK_ROUTE = 0;
     static final int NETLINK_NETFILTER = 12;
     static final int NETLINK_GENERIC = 16;
+    private static final int SOL_NETLINK = 270;
+    private static final int NETLINK_GET_STRICT_CHK = 12;
     private static final int REPLY_BYTES = 65_536;
 
     /** The buffer size for a reply with one object (NLMSG_GOODSIZE). A larger buffer would take longer to zero. */
@@ -45,6 +47,17 @@ public final class NetlinkSocket implements AutoCloseable {
 
     public static NetlinkSocket route() {
         return new NetlinkSocket(NETLINK_ROUTE);
+    }
+
+    /** Makes the kernel apply the filters in a dump request. By default, it ignores them. */
+    void enableDumpFilters() {
+        Libc.SETSOCKOPT.checkErrno(
+                "enabling netlink filters",
+                socket.number(),
+                SOL_NETLINK,
+                NETLINK_GET_STRICT_CHK,
+                NativeFunction.ints(1),
+                Integer.BYTES);
     }
 
     /** Requests one object, and returns the reply. {@code label} names the object in errors, as in "a route". */

@@ -109,12 +109,24 @@ public final class RoutingTable implements AutoCloseable {
     /** Passes each route of all routing tables to {@code reader}. No list is built, as there can be a million. */
     public static void forEach(Consumer<Route> reader) {
         try (NetlinkSocket socket = NetlinkSocket.route()) {
-            socket.forEach("routes", RTM_GETROUTE, new byte[RTMSG_BYTES], message -> {
-                if (message.body().limit() >= RTMSG_BYTES && (message.body().getInt(8) & RTM_F_CLONED) == 0) {
-                    reader.accept(route(message));
-                }
-            });
+            dump(socket, new byte[RTMSG_BYTES], reader);
         }
+    }
+
+    /** Like {@link #forEach}, but the kernel reads only one table. Its number must be from 1 to 255. */
+    static void forEachIn(int table, Consumer<Route> reader) {
+        try (NetlinkSocket socket = NetlinkSocket.route()) {
+            socket.enableDumpFilters();
+            dump(socket, new NetlinkBody().putInts(0, table, 0).bytes(), reader);
+        }
+    }
+
+    private static void dump(NetlinkSocket socket, byte[] request, Consumer<Route> reader) {
+        socket.forEach("routes", RTM_GETROUTE, request, message -> {
+            if (message.body().limit() >= RTMSG_BYTES && (message.body().getInt(8) & RTM_F_CLONED) == 0) {
+                reader.accept(route(message));
+            }
+        });
     }
 
     private static Route route(NetlinkMessage message) {

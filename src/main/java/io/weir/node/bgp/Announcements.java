@@ -2,6 +2,7 @@
 package io.weir.node.bgp;
 
 import io.weir.linux.net.BlackholeRoutes;
+import io.weir.linux.net.RoutingTable;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.node.host.PinLock;
@@ -11,6 +12,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The VIPs and source prefixes that BIRD should announce. Each is a blackhole route in an otherwise unused kernel
@@ -22,16 +24,18 @@ public final class Announcements {
     private final BlackholeRoutes routes;
     private final Set<Route> installed = new LinkedHashSet<>();
 
-    private record Route(int table, Cidr prefix) {}
+    private record Route(int table, Cidr prefix) {
+
+        static Route of(RoutingTable.Route route) {
+            return new Route(route.table(), new Cidr(IpAddress.ofBytes(route.destination()), route.prefixLength()));
+        }
+    }
 
     /** Reads the blackhole routes that earlier Weir processes with the same BPF pin path have left in the kernel. */
     public Announcements(Path pinPath) {
         // This node recognizes its own routes by their metric: a positive number hashed from the pin path.
         this.routes = new BlackholeRoutes((int) (PinLock.pathHash(pinPath) >>> 1 | 1));
-        for (var route : routes.all()) {
-            Cidr prefix = new Cidr(IpAddress.ofBytes(route.destination()), route.prefixLength());
-            installed.add(new Route(route.table(), prefix));
-        }
+        routes.all().forEach(route -> installed.add(Route.of(route)));
     }
 
     public List<Cidr> prefixes() {
@@ -48,9 +52,15 @@ public final class Announcements {
      */
     void set(int table, List<Cidr> prefixes) {
         Set<Cidr> desired = new HashSet<>(prefixes);
+        Set<Route> inKernel = prefixes.isEmpty()
+                ? Set.of()
+                : routes.inTable(table).stream().map(Route::of).collect(Collectors.toSet());
         for (Cidr prefix : prefixes) {
-            routes.add(table, prefix.address().bytes(), prefix.prefixLength());
-            installed.add(new Route(table, prefix));
+            Route route = new Route(table, prefix);
+            if (!inKernel.contains(route)) {
+                routes.add(table, prefix.address().bytes(), prefix.prefixLength());
+            }
+            installed.add(route);
         }
         for (Route route : List.copyOf(installed).reversed()) {
             Cidr prefix = route.prefix();

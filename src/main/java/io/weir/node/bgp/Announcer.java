@@ -16,9 +16,11 @@ import io.weir.policy.Weights.Reason.AllFailed;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -82,8 +84,9 @@ public final class Announcer {
                 .forEach(source ->
                         LOG.info("the source prefix {} is {}", source.prefix(), stateText(source.withheld())));
         if (!vips.equals(status.vips())) {
+            Set<Vip> previous = new HashSet<>(status.vips());
             vips.stream()
-                    .filter(vip -> !status.vips().contains(vip))
+                    .filter(vip -> !previous.contains(vip))
                     .forEach(vip -> LOG.info("the VIP {} is {}", vip.address(), stateText(vip.withheld())));
         }
         status = settings.enabled() ? Bird.status(settings, vips, sources) : BgpStatus.NONE;

@@ -2,10 +2,12 @@ package io.weir.linux.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.lab.Await;
 import io.weir.linux.NetworkNamespace;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
@@ -58,6 +60,38 @@ class RoutingTableTest {
                 .containsOnly(true);
         assertThat(areLocal("192.0.2.77", "203.0.113.9", "10.0.0.1", "2001:db8:1::77", "192.0.2.255"))
                 .containsOnly(false);
+    }
+
+    @Test
+    void a_dump_of_one_table_returns_its_routes_of_both_families_and_no_others() throws Exception {
+        assertThat(prefixLengthsIn(179)).isEmpty();
+        ip("-n " + NAMESPACE + " route add blackhole 10.0.0.0/8 table 179");
+        ip("-n " + NAMESPACE + " route add blackhole 2001:db8:9::/48 table 179");
+        ip("-n " + NAMESPACE + " route add blackhole 10.0.0.0/9 table 180");
+
+        assertThat(prefixLengthsIn(179)).containsExactly(8, 48);
+    }
+
+    @Test
+    void an_interface_without_a_carrier_is_not_up() throws Exception {
+        inNamespace(() -> {
+            Await.until("the link has a carrier", () -> NetworkInterfaces.isUp("left"));
+            ip("-n " + NAMESPACE + " link set left-peer down");
+
+            Await.until("the link has no carrier", () -> !NetworkInterfaces.isUp("left"));
+            assertThat(NetworkInterfaces.isUp("left-peer")).isFalse();
+            assertThat(NetworkInterfaces.isUp("absent")).isFalse();
+            assertThat(NetworkInterfaces.isUp("lo")).isTrue();
+            return null;
+        });
+    }
+
+    private static List<Integer> prefixLengthsIn(int table) throws Exception {
+        return inNamespace(() -> {
+            List<Integer> lengths = new ArrayList<>();
+            RoutingTable.forEachIn(table, route -> lengths.add(route.prefixLength()));
+            return lengths;
+        });
     }
 
     private static List<Boolean> areLocal(String... addresses) throws Exception {
