@@ -194,6 +194,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
 
     @Override
     public void removeUnused() {
+        sourceNat.changeCompleted();
         KernelErrors.run(tables::cleanUp);
     }
 

@@ -58,6 +58,9 @@ final class SourceNat {
     /** Caches the local source address that is used to reach each target. The key is the target's index. */
     private final Map<Integer, IpAddress> localSources = new HashMap<>();
 
+    /** This host's subnets. They are read once per configuration change, instead of once for each added target. */
+    private Optional<List<Cidr>> networks = Optional.empty();
+
     private boolean isRouting;
     private boolean hasPorts;
 
@@ -127,8 +130,14 @@ final class SourceNat {
     synchronized void addTarget(int index, Endpoint target) {
         if (isRouting) {
             targets.put(index, target);
+            networks = networks.or(() -> Optional.of(RoutesToTargets.readNetworks()));
             writeRoutes(Map.of(index, target));
         }
+    }
+
+    /** Call this after all writes of a configuration change. */
+    synchronized void changeCompleted() {
+        networks = Optional.empty();
     }
 
     synchronized void removeTarget(int index) {
@@ -151,6 +160,8 @@ final class SourceNat {
         lostSources.removeAll(Set.copyOf(localSources.values()));
         if (!lostSources.isEmpty()) {
             InterfaceAddresses.all().forEach(own -> lostSources.remove(IpAddress.ofBytes(own)));
+        }
+        if (!lostSources.isEmpty()) {
             deleteUdpFlowsFrom(lostSources, flows);
         }
     }
@@ -176,6 +187,7 @@ final class SourceNat {
     }
 
     private void refresh() {
+        networks = Optional.empty();
         refreshPorts();
         writeRoutes(targets);
         tables.settings().writeRouteInterface(DelayInterfaces.ROUTES.openForwarding(record));
@@ -195,7 +207,7 @@ final class SourceNat {
     }
 
     private void writeRoutes(Map<Integer, Endpoint> indexedTargets) {
-        try (RoutesToTargets routes = new RoutesToTargets()) {
+        try (RoutesToTargets routes = new RoutesToTargets(networks.orElseGet(RoutesToTargets::readNetworks))) {
             indexedTargets.forEach((index, target) -> {
                 Optional<RoutesToTargets.Route> route =
                         crossesFamilies ? routes.toLocalOrRemote(target) : routes.to(target);

@@ -1,5 +1,7 @@
 package io.weir.model;
 
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -109,12 +111,19 @@ public record Listen(
         return address.isEmpty() ? namesOf(networks, _ -> true) : List.copyOf(names);
     }
 
+    /** Uses loops instead of streams, because every change of a target's health runs this method for every VIP. */
     private static List<String> namesOf(Map<String, Set<Cidr>> networks, Predicate<Cidr> filter) {
-        return networks.entrySet().stream()
-                .filter(link -> link.getValue().stream().anyMatch(filter))
-                .map(Map.Entry::getKey)
-                .sorted()
-                .toList();
+        List<String> names = new ArrayList<>();
+        for (Map.Entry<String, Set<Cidr>> link : networks.entrySet()) {
+            for (Cidr network : link.getValue()) {
+                if (filter.test(network)) {
+                    names.add(link.getKey());
+                    break;
+                }
+            }
+        }
+        Collections.sort(names);
+        return List.copyOf(names);
     }
 
     @Override

@@ -14,12 +14,14 @@ import io.weir.dataplane.upgrade.AdoptedFlows;
 import io.weir.dataplane.upgrade.OldFlow;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Image;
+import io.weir.engine.image.ServiceOptions;
 import io.weir.engine.image.Write;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
 import io.weir.model.Settings;
 import io.weir.stats.DataPathCounts;
 import io.weir.stats.Reason;
@@ -29,9 +31,11 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -114,6 +118,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
                 for (int i = 0; i < 256; i++) {
                     dataplane.apply(new Write.RemoveTarget(7, Endpoint.of("10.0.2.9", 8080)));
                 }
+                dataplane.removeUnused();
                 assertThat(dataplane.counters().connections())
                         .as("after 256 removals")
                         .isEmpty();
@@ -132,6 +137,30 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     /** Writes a count of one connection for this proxy and target into the first CPU's counters. */
+    @Test
+    void a_new_target_uses_a_subnet_that_was_added_since_the_last_configuration_change() throws Exception {
+        namespaces.run("lb", "ip address add 10.0.2.1/24 dev front");
+        Image.Service fullNat =
+                new Image.Service(1, 1, serviceOptions(Set.of(ServiceOptions.Flag.FULL_NAT), Duration.ZERO));
+        inNamespace(() -> {
+            try (KernelDataplane dataplane = open(settings);
+                    BpfMap targets =
+                            BpfMap.open(pinPath.resolve(AbiCheck.hash()).resolve(MapShape.TARGETS))) {
+                dataplane.apply(
+                        new Write.PutService(new Image.ServiceKey(Optional.empty(), 2, 80, 0, Protocol.TCP), fullNat));
+                dataplane.apply(new Write.PutTarget(1, V4_TARGET));
+                dataplane.removeUnused();
+                namespaces.run("lb", "ip address add 10.0.3.1/25 dev front");
+
+                dataplane.apply(new Write.PutTarget(2, Endpoint.of("10.0.3.2", 8080)));
+
+                assertThat(TargetAbi.Target.NETWORK_BITS.get(targets.get(1))).isEqualTo(24);
+                assertThat(TargetAbi.Target.NETWORK_BITS.get(targets.get(2))).isEqualTo(25);
+                return null;
+            }
+        });
+    }
+
     private void putConnectionCount(int proxy, int target) {
         try (BpfMap connections = BpfMap.open(pinPath.resolve(AbiCheck.hash()).resolve(MapShape.CONNECTIONS));
                 Arena arena = Arena.ofConfined()) {

@@ -9,6 +9,7 @@ import io.weir.admin.views.Views;
 import io.weir.admin.views.Views.InterfaceView;
 import io.weir.api.Stats;
 import io.weir.cluster.NodeNames;
+import io.weir.engine.CachedRead;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.BgpStatus;
@@ -23,10 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 public final class StatusRoutes {
 
@@ -261,30 +259,5 @@ public final class StatusRoutes {
                 .flatMap(ProxyStatus::groups)
                 .mapToLong(List::size)
                 .sum();
-    }
-
-    /** Caches an expensive read. The first caller after expiry reads again, and the others wait for that read. */
-    static final class CachedRead<T> {
-
-        private final Supplier<T> source;
-        private final Duration maxAge;
-        private final LongSupplier nanoClock;
-        private @Nullable T value;
-        private long readAtNanos;
-
-        CachedRead(Supplier<T> source, Duration maxAge, LongSupplier nanoClock) {
-            this.source = source;
-            this.maxAge = maxAge;
-            this.nanoClock = nanoClock;
-        }
-
-        synchronized T get() {
-            long now = nanoClock.getAsLong();
-            if (value == null || now - readAtNanos >= maxAge.toNanos()) {
-                value = source.get();
-                readAtNanos = now;
-            }
-            return value;
-        }
     }
 }

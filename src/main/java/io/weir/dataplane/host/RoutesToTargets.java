@@ -15,12 +15,7 @@ import java.util.Optional;
 public final class RoutesToTargets implements AutoCloseable {
 
     private final RoutingTable table = new RoutingTable();
-    private final List<Cidr> networks = InterfaceAddresses.assigned().stream()
-            .map(local -> new Cidr(IpAddress.ofBytes(local.address()), local.prefixLength()))
-            .filter(network ->
-                    network.prefixLength() < network.address().family().bits())
-            .sorted(Comparator.comparingInt(Cidr::prefixLength).reversed())
-            .toList();
+    private final List<Cidr> networks;
 
     /** A route to a target. {@code network} is the subnet that this host shares with the target, if any. */
     public record Route(IpAddress source, Optional<Cidr> network) {
@@ -28,6 +23,26 @@ public final class RoutesToTargets implements AutoCloseable {
         public boolean isInNetwork(IpAddress address) {
             return network.filter(subnet -> subnet.contains(address)).isPresent();
         }
+    }
+
+    public RoutesToTargets() {
+        this(readNetworks());
+    }
+
+    /** @param networks the result of {@link #readNetworks} */
+    public RoutesToTargets(List<Cidr> networks) {
+        this.networks = networks;
+    }
+
+    /** Returns this host's subnets, longest prefix first. Takes milliseconds on a host with many VIPs. */
+    public static List<Cidr> readNetworks() {
+        return InterfaceAddresses.assigned().stream()
+                .map(local -> new Cidr(IpAddress.ofBytes(local.address()), local.prefixLength()))
+                .filter(network ->
+                        network.prefixLength() < network.address().family().bits())
+                .distinct()
+                .sorted(Comparator.comparingInt(Cidr::prefixLength).reversed())
+                .toList();
     }
 
     public Optional<Route> to(Endpoint target) {

@@ -75,8 +75,9 @@ public final class ConfigTables implements AutoCloseable {
         }
     }
 
-    /** Deletes unused access lists and proxy options. Call this after a configuration change is fully written. */
+    /** Deletes unused counters, access lists and proxy options. Call this after all writes of a change. */
     public void cleanUp() {
+        connections.cleanUpIfDue();
         if (mayHaveUnused && (access.hasAny() || proxies.hasAny())) {
             removeUnused(true);
         }

@@ -16,7 +16,7 @@ import java.util.function.IntPredicate;
 final class ConnectionTable {
 
     /**
-     * Stale counters are cleaned up after at most this many removals of proxies or targets. Cleaning up
+     * Stale counters are cleaned up once this many proxies or targets have been removed. Cleaning up
      * after every removal would be too slow, because a cleanup can take tens of milliseconds.
      */
     private static final int REMOVALS_PER_CLEANUP = 256;
@@ -41,6 +41,10 @@ final class ConnectionTable {
 
     void countRemoval() {
         removals++;
+    }
+
+    /** Call this at the end of a configuration change, so that even a large change needs only one cleanup. */
+    void cleanUpIfDue() {
         if (removals >= REMOVALS_PER_CLEANUP) {
             cleanUp();
         }

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -32,10 +33,13 @@ public final class Failovers {
     private final long now;
     private final Map<ProxyTarget, Drain> drains;
 
+    private final Map<String, List<ProxyTarget>> drainedByProxy;
+
     private Failovers(State state, long now) {
         this.state = state;
         this.now = now;
         this.drains = new HashMap<>(state.conditions().drains());
+        this.drainedByProxy = drains.keySet().stream().collect(Collectors.groupingBy(ProxyTarget::proxy));
     }
 
     /**
@@ -54,9 +58,7 @@ public final class Failovers {
     private void update(ProxyStatus status) {
         Proxy proxy = status.proxy();
         if (proxy.option(ProxyOption.FAILBACK)) {
-            state.conditions().drains().keySet().stream()
-                    .filter(target -> target.proxy().equals(proxy.name()))
-                    .forEach(this::endDrain);
+            drainedByProxy.getOrDefault(proxy.name(), List.of()).forEach(this::endDrain);
             return;
         }
         Set<ProxyTarget> needed = new HashSet<>();

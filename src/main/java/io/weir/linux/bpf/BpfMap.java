@@ -188,8 +188,9 @@ public final class BpfMap extends BpfHandle {
         forEach((key, _) -> stale.add(ByteBuffer.wrap(key.toArray(JAVA_BYTE))));
         for (K item : items) {
             MemorySegment key = encode.apply(item);
-            put(key, word(1));
-            stale.remove(ByteBuffer.wrap(key.toArray(JAVA_BYTE)));
+            if (!stale.remove(ByteBuffer.wrap(key.toArray(JAVA_BYTE)))) {
+                put(key, word(1));
+            }
         }
         stale.forEach(key -> remove(MemorySegment.ofArray(key.array())));
     }

@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
  * @param all the addresses of all interfaces
  * @param ethernet the addresses of Ethernet interfaces, each with its interface name. Loopback, dummy and tunnel
  *     interfaces are left out
- * @param networks the networks of the Ethernet addresses
+ * @param networks the subnets of the Ethernet addresses. A /32 or /128 is left out, because it may be a VIP that only
+ *     the master has
  */
 public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet, Set<Cidr> networks) {
 
@@ -43,6 +44,8 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
             host.all.add(address);
             if (name != null) {
                 host.ethernet.put(address, name);
+            }
+            if (name != null && local.prefixLength() < address.family().bits()) {
                 host.networks.add(new Cidr(address, local.prefixLength()));
             }
         }

@@ -8,6 +8,8 @@ import io.weir.model.IpAddress;
 import io.weir.model.Listen;
 import io.weir.model.Proxy;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,11 +24,25 @@ import java.util.stream.Stream;
 public final class HostListeners {
     private HostListeners() {}
 
+    /** Returns the subnets of each Ethernet interface that has an address, for {@link Listen#interfacesAmong}. */
     public static Map<String, Set<Cidr>> networks() {
-        return HostAddresses.assignedTo(HostAddresses.ethernetLinks()).stream()
+        Map<String, Set<Cidr>> networks = HostAddresses.assignedTo(HostAddresses.ethernetLinks()).stream()
                 .filter(assigned -> !assigned.address().isLinkLocal())
                 .collect(Collectors.groupingBy(
                         IfAddress::interfaceName, Collectors.mapping(IfAddress::network, Collectors.toSet())));
+        networks.replaceAll((_, prefixes) -> withoutHostPrefixes(prefixes));
+        return networks;
+    }
+
+    /**
+     * Drops the /32 and /128 prefixes. Each VIP can add one, and every listener would have to search them all. If there
+     * is no subnet, one host prefix stays, to show that the interface has an address.
+     */
+    private static Set<Cidr> withoutHostPrefixes(Set<Cidr> prefixes) {
+        Set<Cidr> subnets = prefixes.stream()
+                .filter(prefix -> !prefix.equals(Cidr.of(prefix.address())))
+                .collect(Collectors.toSet());
+        return subnets.isEmpty() ? Set.of(Collections.min(prefixes, Comparator.comparing(Cidr::address))) : subnets;
     }
 
     public static Desired expand(Desired desired) {

@@ -1,6 +1,7 @@
 package io.weir.node.host;
 
 import io.weir.dataplane.host.RoutesToTargets;
+import io.weir.engine.CachedRead;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.model.Desired;
@@ -13,6 +14,7 @@ import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import io.weir.node.host.FilterChecks.Service;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -34,6 +36,8 @@ public final class HostProblems {
     private final Map<String, Set<Endpoint>> targetsByProxy = new HashMap<>();
     /** The outgoing interfaces of the targets that {@link #findPaths} has looked up. */
     private final Map<Endpoint, String> paths = new HashMap<>();
+
+    private final Map<Endpoint, Optional<RoutesToTargets.Route>> knownRoutes = new HashMap<>();
 
     private HostProblems(Desired desired) {
         this.settings = desired.settings();
@@ -98,7 +102,9 @@ public final class HostProblems {
         Optional<Finding> exposed = settings.guards().protectTargets()
                 ? Optional.empty()
                 : ExposedTargets.forFirewall(hostChecks.firewall()).check(services(HostProblems::isNatMode), paths);
-        return concat(exposed.stream().toList(), checkSources(sources -> sources.risks(floatingIps)));
+        // Every proxy asks for the floating IPs, and reading them means finding and parsing keepalived's configuration.
+        var cachedIps = new CachedRead<>(floatingIps, Duration.ofMinutes(1), System::nanoTime);
+        return concat(exposed.stream().toList(), checkSources(sources -> sources.risks(cachedIps)));
     }
 
     private List<Finding> problemsAndRisks(Predicate<String> handlesReplies) {
@@ -108,8 +114,10 @@ public final class HostProblems {
     private List<Finding> checkSources(Function<SourceChecks, Stream<Finding>> check) {
         try (RoutesToTargets routes = new RoutesToTargets()) {
             HostAddresses addresses = HostAddresses.read();
+            Function<Endpoint, Optional<RoutesToTargets.Route>> routeTo =
+                    target -> knownRoutes.computeIfAbsent(target, routes::to);
             return HostListeners.mergeCrossFamily(proxies.stream())
-                    .map(proxy -> new SourceChecks(proxy, targets(proxy), settings, addresses, paths, routes::to))
+                    .map(proxy -> new SourceChecks(proxy, targets(proxy), settings, addresses, paths, routeTo))
                     .flatMap(check)
                     .distinct()
                     .limit(FilterChecks.MAX_FINDINGS)

@@ -46,7 +46,8 @@ record SourceChecks(
                 .distinct()
                 .map(name -> "the targets of " + proxy.name() + " reply to its source addresses on " + name
                         + ", where the data path is not attached: add it to :reply-interfaces");
-        Stream<String> unusable = uses().flatMap(use -> unusable(use).stream());
+        Stream<String> unusable =
+                mayHaveUnusableSource() ? uses().flatMap(use -> unusable(use).stream()) : Stream.empty();
         return Stream.of(unattached, offLink(), reachedFromVip(), foreignTunnelSources(), inSourceNetwork(), unusable)
                 .flatMap(lines -> lines.map(Finding::problem));
     }
@@ -100,6 +101,13 @@ record SourceChecks(
         return uses.stream().filter(use -> use.address().isPresent());
     }
 
+    /** A quick test that usually saves the route lookups of {@link #uses}. Only VIPs and listed addresses can be unusable. */
+    private boolean mayHaveUnusableSource() {
+        return Stream.concat(proxy.sourceAddresses(settings).stream(), proxy.listen().addresses().stream())
+                .anyMatch(address -> unusable(new SourceUse(proxy.name(), Optional.of(address), Origin.LISTED, 1))
+                        .isPresent());
+    }
+
     private Optional<String> unusable(SourceUse use) {
         IpAddress address = use.address().orElseThrow();
         if (!host.has(address) && targets.stream().map(Endpoint::address).anyMatch(address::equals)) {
@@ -135,7 +143,7 @@ record SourceChecks(
         boolean hasPeer = settings.control().cluster().enabled()
                 || settings.control().vrrpNotifyFifo().isPresent();
         Stream<String> failoverRisks =
-                uses().filter(_ -> hasPeer).flatMap(use -> failoverRisk(use, floatingIps).stream());
+                hasPeer ? uses().flatMap(use -> failoverRisk(use, floatingIps).stream()) : Stream.empty();
         return Stream.of(failoverRisks.distinct(), repliesLeaveHost(), missingHairpin().stream())
                 .flatMap(lines -> lines.map(Finding::warning));
     }
@@ -168,7 +176,6 @@ record SourceChecks(
      */
     private Optional<String> overlap(IpAddress address) {
         return host.networks().stream()
-                .filter(link -> !link.equals(Cidr.of(link.address())))
                 .filter(link -> settings.sourceNetworks().stream()
                         .anyMatch(network -> network.contains(address)
                                 && (link.contains(address) || network.contains(link.address()))))

@@ -47,9 +47,6 @@ public final class VipFile {
             return List.of();
         }
         HostAddresses host = HostAddresses.read();
-        // The master and the backup must choose the same interface for each VIP. So ignore /32 and /128 addresses,
-        // which may be VIPs that only the master has.
-        host.networks().removeIf(network -> network.equals(Cidr.of(network.address())));
         return floatingIps(desired, nodes.get())
                 .flatMap(address -> host.linkOf(address).stream().map(link -> Cidr.of(address) + " " + link))
                 .toList();

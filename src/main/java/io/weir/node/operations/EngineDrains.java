@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 record EngineDrains(Engine engine, Commands commands) implements Drains {
@@ -105,7 +106,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
 
     @Override
     public List<DrainReport> list() {
-        return reports(statuses(engine.snapshot().conditions()));
+        return reports(statuses(engine.snapshot().conditions(), _ -> true));
     }
 
     @Override
@@ -114,12 +115,14 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
     }
 
     private static Stream<DrainStatus> drainsOf(Endpoint target, Snapshot snapshot) {
-        return statuses(snapshot.conditions())
-                .filter(status -> status.target().endpoint().equals(target));
+        return statuses(snapshot.conditions(), drained -> drained.endpoint().equals(target));
     }
 
-    private static Stream<DrainStatus> statuses(Conditions conditions) {
-        return conditions.drains().keySet().stream().sorted().flatMap(target -> conditions.drain(target).stream());
+    private static Stream<DrainStatus> statuses(Conditions conditions, Predicate<ProxyTarget> filter) {
+        return conditions.drains().keySet().stream()
+                .filter(filter)
+                .sorted()
+                .flatMap(target -> conditions.drain(target).stream());
     }
 
     private List<DrainReport> reports(Stream<DrainStatus> statuses) {

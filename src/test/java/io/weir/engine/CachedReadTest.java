@@ -1,9 +1,8 @@
-package io.weir.admin.routes;
+package io.weir.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.admin.routes.StatusRoutes.CachedRead;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -13,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
-class SharedReadTest {
+class CachedReadTest {
 
     private final AtomicInteger readCount = new AtomicInteger();
     private final AtomicLong nowNanos = new AtomicLong(Long.MAX_VALUE - 50);
