@@ -13,6 +13,7 @@ import io.weir.engine.loop.Mailbox.PendingCommand;
 import io.weir.engine.plan.ImagePlan;
 import io.weir.engine.plan.ImagePlanner;
 import io.weir.engine.plan.Installed;
+import io.weir.engine.plan.ReuseDelay;
 import io.weir.model.ProxyTarget;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,6 +35,10 @@ final class Reconciliation {
 
     private static final int MAX_COMMANDS_PER_BATCH = 256;
 
+    private static final String POSTPONED =
+            "some groups keep their old weights until there is room for their new Maglev tables;"
+                    + " if this lasts, write fewer groups, or give more of them the same targets and weights";
+
     private final Dataplane dataplane;
     private final Installer installer;
     private final ActiveFlows activeFlows;
@@ -50,6 +55,9 @@ final class Reconciliation {
 
     /** Targets to add to the BPF maps because replicated flows use them. */
     private Event.ReplicasStored replicas = Event.ReplicasStored.NONE;
+
+    /** When to plan again, because the last plan did not fit into the BPF maps. */
+    private long replanAt = Long.MAX_VALUE;
 
     private long countsAt = Long.MAX_VALUE;
 
@@ -77,7 +85,8 @@ final class Reconciliation {
     }
 
     private long retryAt() {
-        return Math.min(installer.retryAt(), backoff.failures() > 0 ? backoff.retryAt() : Long.MAX_VALUE);
+        return Math.min(
+                Math.min(installer.retryAt(), replanAt), backoff.failures() > 0 ? backoff.retryAt() : Long.MAX_VALUE);
     }
 
     /** Handles queued events and due timers. Returns the number of events. */
@@ -196,6 +205,7 @@ final class Reconciliation {
 
     private void reconcile(List<PendingCommand> commands, Set<Integer> idle, long now) {
         State before = state;
+        replanAt = Long.MAX_VALUE;
         boolean mustRollBack = before.isComplete() && commands.stream().anyMatch(PendingCommand::isReplace);
         try {
             Installed installed = installed(idle, now);
@@ -247,7 +257,7 @@ final class Reconciliation {
     private void rollBack(State before, long now) {
         state = before;
         try {
-            replan(before, installed(Set.of(), now), now);
+            replan(before, installed(Set.of(), now), now, false);
             publisher.clearError();
             install(now).values().forEach(message -> LOG.warn("{}", message));
         } catch (RuntimeException refused) {
@@ -271,11 +281,14 @@ final class Reconciliation {
             }
         }
         try {
-            replan(next, installed, now);
+            // A command must be in effect when it returns, so only other changes may be applied in steps.
+            replan(next, installed, now, applied.isEmpty());
             return applied;
         } catch (RuntimeException refused) {
             if (applied.isEmpty()) {
                 publisher.logError(String.valueOf(refused.getMessage()));
+                replanAt = now + ReuseDelay.IN_FLIGHT_MS;
+                state = state.at(now); // otherwise a finished slow start stays due, and the engine never pauses
                 return applied;
             }
             if (applied.size() == 1) {
@@ -289,16 +302,23 @@ final class Reconciliation {
         }
     }
 
-    private void replan(State desired, Installed installed, long now) {
+    private void replan(State desired, Installed installed, long now, boolean mayPostpone) {
         State next = desired.at(now);
         if (next.isComplete()) {
             ImagePlan before =
                     plan.orElseGet(() -> ImagePlan.recovered(installed.image(), activeFlows.highestProxy(), now));
-            ImagePlan planned = ImagePlanner.derive(next, before, installed, now);
+            ImagePlan planned = ImagePlanner.derive(next, before, installed, now, mayPostpone);
             State withFailovers = Failovers.apply(next, planned.statuses(), now);
             if (withFailovers != next) {
                 next = withFailovers.at(now);
-                planned = ImagePlanner.derive(next, before, installed, now);
+                planned = ImagePlanner.derive(next, before, installed, now, mayPostpone);
+            }
+            if (!planned.postponed().isEmpty()) {
+                replanAt = now + ReuseDelay.IN_FLIGHT_MS;
+                if (before.postponed().isEmpty()) {
+                    LOG.warn(POSTPONED);
+                }
+                publisher.countError(POSTPONED);
             }
             plan = Optional.of(planned);
             replicas = Event.ReplicasStored.NONE;

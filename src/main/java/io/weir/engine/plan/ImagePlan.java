@@ -4,11 +4,13 @@ import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.Image;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyTarget;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -16,14 +18,22 @@ import java.util.stream.Stream;
  * The desired contents of the BPF maps, plus intermediate results that speed up the next update.
  *
  * @param basis the state that this plan was computed from
+ * @param postponed the targets of the groups that keep an outdated Maglev table, because there is no room for a new one
  */
 public record ImagePlan(
-        Image image, Ids ids, State basis, List<ProxyPart> parts, Hooks hooks, Retirements retirements) {
+        Image image,
+        Ids ids,
+        State basis,
+        List<ProxyPart> parts,
+        Hooks hooks,
+        Retirements retirements,
+        Set<ProxyTarget> postponed) {
 
     /** Creates the initial plan from the current contents of the BPF maps. */
     public static ImagePlan recovered(Image image, int highestProxy, long now) {
         Ids ids = Ids.recovered(image, highestProxy, now);
-        return new ImagePlan(image, ids, State.INITIAL, List.of(), Hooks.NONE, Retirements.recovered(image, now));
+        return new ImagePlan(
+                image, ids, State.INITIAL, List.of(), Hooks.NONE, Retirements.recovered(image, now), Set.of());
     }
 
     public Stream<ProxyStatus> statuses() {

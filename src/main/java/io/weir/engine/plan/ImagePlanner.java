@@ -45,19 +45,19 @@ public final class ImagePlanner {
     private final ProxyParts proxyParts;
     private final List<ProxyPart> parts = new ArrayList<>();
 
-    private ImagePlanner(State state, ImagePlan previous, Installed installed, long now) {
+    private ImagePlanner(State state, ImagePlan previous, Installed installed, long now, boolean mayPostpone) {
         this.state = state;
         this.previous = previous;
         this.installed = installed;
         this.now = now;
-        this.changes = ObservedChanges.between(previous.basis(), state);
+        this.changes = ObservedChanges.between(previous.basis(), state).withTargets(previous.postponed());
         this.isPreviousInstalled = previous.isInstalled(installed.image());
         Image inMaps = isPreviousInstalled ? Image.empty(installed.image().parameters()) : installed.image();
         Ids ids = previous.ids();
         this.targets = new TargetNumbers(ids.targets(), inMaps.targets().keySet());
         this.tables = new TableNumbers(ids.tables(), inMaps.groups().values(), previous.isRecovered(), targets, now);
         this.groups = new GroupNumbers(ids.groups(), inMaps.groupIds(), previous.isRecovered(), tables, now);
-        this.proxyParts = new ProxyParts(state, changes, targets, tables);
+        this.proxyParts = new ProxyParts(state, changes, targets, tables, mayPostpone);
     }
 
     /**
@@ -66,7 +66,16 @@ public final class ImagePlanner {
      * @throws RefusedException with {@code NO_ROOM} if the configuration does not fit into the maps
      */
     public static ImagePlan derive(State state, ImagePlan previous, Installed installed, long now) {
-        return new ImagePlanner(state, previous, installed, now).plan();
+        return derive(state, previous, installed, now, false);
+    }
+
+    /**
+     * @param mayPostpone whether a group may keep its old Maglev table if there is no room for the new one. A table is
+     *     freed only after it has been replaced, so a change of thousands of groups may fit only in several steps
+     */
+    public static ImagePlan derive(
+            State state, ImagePlan previous, Installed installed, long now, boolean mayPostpone) {
+        return new ImagePlanner(state, previous, installed, now, mayPostpone).plan();
     }
 
     private ImagePlan plan() {
@@ -167,7 +176,8 @@ public final class ImagePlanner {
                 edit.ports(changedPorts),
                 Collections.unmodifiableMap(hooks),
                 parameters);
-        return new ImagePlan(image, ids, state, List.copyOf(parts), interfaces, retirements);
+        return new ImagePlan(
+                image, ids, state, List.copyOf(parts), interfaces, retirements, Set.copyOf(proxyParts.postponed));
     }
 
     private Hooks hooks(Map<Endpoint, String> paths, Ids ids) {

@@ -48,6 +48,12 @@ public record ObservedChanges(
                 !oldSettings.sourceAddresses().equals(newSettings.sourceAddresses()));
     }
 
+    ObservedChanges withTargets(Set<ProxyTarget> more) {
+        Set<ProxyTarget> all = new HashSet<>(targets);
+        all.addAll(more);
+        return new ObservedChanges(links, hosts, all, balancing, sources);
+    }
+
     private static Set<ProxyTarget> reweighted(State before, State after) {
         Set<ProxyTarget> targets = new HashSet<>(changed(before.adjustments(), after.adjustments()));
         for (String proxy : changed(before.steering(), after.steering())) {

@@ -23,6 +23,7 @@ import io.weir.model.Group;
 import io.weir.model.MappedList;
 import io.weir.model.PortRange;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyTarget;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
@@ -38,6 +39,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +54,7 @@ final class ProxyParts {
     private final ObservedChanges changes;
     private final TargetNumbers targets;
     private final TableNumbers tables;
+    private final boolean mayPostpone;
     final Changes added = new Changes(new ArrayList<>(), new ArrayList<>());
     final Changes removed = new Changes(new ArrayList<>(), new ArrayList<>());
     final List<GroupPart> removedGroups = new ArrayList<>();
@@ -62,6 +65,9 @@ final class ProxyParts {
      */
     final Map<PortRange, Set<Integer>> claimed = new HashMap<>();
 
+    /** See {@link ImagePlan#postponed}. */
+    final Set<ProxyTarget> postponed = new HashSet<>();
+
     record Changes(List<ProxyPart> proxies, List<RoutePart<?>> routes) {
 
         /** Calls the visitor once for each reference to a target group. */
@@ -71,11 +77,12 @@ final class ProxyParts {
         }
     }
 
-    ProxyParts(State state, ObservedChanges changes, TargetNumbers targets, TableNumbers tables) {
+    ProxyParts(State state, ObservedChanges changes, TargetNumbers targets, TableNumbers tables, boolean mayPostpone) {
         this.state = state;
         this.changes = changes;
         this.targets = targets;
         this.tables = tables;
+        this.mayPostpone = mayPostpone;
     }
 
     void remove(ProxyPart part) {
@@ -252,13 +259,34 @@ final class ProxyParts {
             GroupPlan plan = cache.computeIfAbsent(group, _ -> GroupPlan.of(group, proxy, inputs, persistent, state));
             try {
                 List<TargetStatus> status = claim(plan);
-                GroupKind kind = isUsed ? new GroupKind(table(plan.v4()), table(plan.v6())) : NO_TABLES;
+                GroupKind kind = isUsed ? tables(plan, status, last) : NO_TABLES;
                 return new GroupPart(group, persistent, isUsed, kind, status);
             } catch (RefusedException full) {
                 String context =
                         "proxy '" + proxy.name() + (route.get().isEmpty() ? "'" : "', route for " + route.get());
                 throw RefusedException.noRoom(context + ": " + full.getMessage(), full.retryAfterMs());
             }
+        }
+
+        private GroupKind tables(GroupPlan plan, List<TargetStatus> status, @Nullable GroupPart last) {
+            try {
+                return new GroupKind(table(plan.v4()), table(plan.v6()));
+            } catch (RefusedException full) {
+                // The old tables are usable only while the group still holds the target indices that they contain.
+                if (!mayPostpone
+                        || last == null
+                        || !last.isUsed()
+                        || !indices(status).containsAll(indices(last.status()))) {
+                    throw full;
+                }
+                status.forEach(target -> target.endpoint()
+                        .ifPresent(endpoint -> postponed.add(new ProxyTarget(proxy.name(), endpoint))));
+                return last.kind();
+            }
+        }
+
+        private static Set<Integer> indices(List<TargetStatus> status) {
+            return status.stream().map(TargetStatus::index).collect(Collectors.toSet());
         }
 
         private Slice table(GroupPlan.TableSpec spec) {

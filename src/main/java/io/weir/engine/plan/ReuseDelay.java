@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 public final class ReuseDelay {
 
     /** How long a freed group id or Maglev table stays unused. Packets in flight may still need it for a moment. */
-    static final long IN_FLIGHT_MS = 2_000;
+    public static final long IN_FLIGHT_MS = 2_000;
 
     private static final long TARGET_MS = 60_000;
 

@@ -104,6 +104,7 @@ final class TableNumbers {
         space.take(slice);
         bySlots.put(slots, slice);
         uses.put(slice, new TableUse(slots, List.of(), 0));
+        touched.add(slice); // frees the table again if its group is postponed because its other table does not fit
         return slice;
     }
 

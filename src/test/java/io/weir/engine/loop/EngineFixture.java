@@ -27,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
 /** An engine without a thread, with an in-memory data path and a clock that the test advances. */
 final class EngineFixture {
 
-    final MemoryDataplane dataplane = MemoryDataplane.strict();
+    final MemoryDataplane dataplane;
     final Map<Integer, Long> flows = new HashMap<>();
     final Map<String, Long> flowsByProxy = new HashMap<>();
 
@@ -57,7 +57,16 @@ final class EngineFixture {
         }
     };
     long nowMs = 1_000_000;
-    Engine engine = engine();
+    Engine engine;
+
+    EngineFixture() {
+        this(MemoryDataplane.strict());
+    }
+
+    EngineFixture(MemoryDataplane dataplane) {
+        this.dataplane = dataplane;
+        this.engine = engine();
+    }
 
     private Engine engine() {
         return new Engine(dataplane, new FakeFlows(), this::readCounters, () -> nowMs, outbox);

@@ -1,0 +1,107 @@
+package io.weir.engine.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.engine.Snapshot;
+import io.weir.engine.facts.Event;
+import io.weir.engine.facts.Event.HealthChanged.Result;
+import io.weir.engine.image.Image;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.HealthTrack;
+import io.weir.testing.MemoryDataplane;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests changes that affect more groups than there is room for new Maglev tables. */
+class FullSlotArrayTest {
+
+    /** The slot array holds about 5,700 tables, so it has room for only a fifth of these groups' replacements. */
+    private static final int GROUPS = 4_800;
+
+    private static final Endpoint SHARED = Endpoint.of("10.0.0.1", 80);
+
+    /** The strict data path would check every group after each of the thousands of writes. */
+    private final EngineFixture fixture = new EngineFixture(new MemoryDataplane());
+
+    @BeforeEach
+    void fillSlotArray() {
+        fixture.setLinks("eth0=2");
+        resolveName("10.0.0.2");
+        String routes = IntStream.range(0, GROUPS)
+                .mapToObj(i -> "; sni h" + i + ".example -> " + SHARED + " shared.example:80 " + ownTarget(i))
+                .collect(Collectors.joining());
+        assertThat(fixture.apply("web: eth0 443 tcp -> 10.0.0.9:80" + routes)).isCompleted();
+    }
+
+    @Test
+    void a_failed_target_is_removed_from_all_groups_in_several_steps() {
+        reportHealth(HealthTrack.Status.UNHEALTHY);
+        assertThat(fixture.engine.snapshot().lastError().orElseThrow()).contains("keep their old weights");
+
+        for (long remaining = countGroupsUsingSharedTarget(); remaining > 0; ) {
+            fixture.advance(2_000);
+            long before = remaining;
+            remaining = countGroupsUsingSharedTarget();
+            assertThat(remaining).isLessThan(before);
+        }
+        assertThat(fixture.engine.snapshot().lastError()).isEmpty();
+    }
+
+    @Test
+    void a_drain_that_does_not_fit_is_refused_and_changes_no_group() {
+        CompletableFuture<Snapshot> drain =
+                fixture.submit(new Event.StartDrain(Optional.empty(), SHARED, Optional.empty()));
+
+        assertThat(drain.exceptionNow()).hasMessageContaining("no room for the table");
+        assertThat(countGroupsUsingSharedTarget()).isEqualTo(GROUPS);
+    }
+
+    @Test
+    void a_change_that_does_not_fit_is_retried_every_two_seconds_even_after_a_slow_start_has_ended() {
+        resolveName("10.0.0.3");
+        reportHealth(HealthTrack.Status.UNHEALTHY);
+        reportHealth(HealthTrack.Status.HEALTHY);
+        fixture.advance(60_000);
+        long generation = fixture.engine.snapshot().generation();
+
+        fixture.advance(1_999);
+        assertThat(fixture.engine.snapshot().generation()).isEqualTo(generation);
+        fixture.advance(1);
+        assertThat(fixture.engine.snapshot().generation()).isEqualTo(generation + 1);
+        assertThat(fixture.engine.snapshot().lastError().orElseThrow()).contains("no room for the table");
+    }
+
+    /** Also checks that each route still reaches its own target, which shows that no table was overwritten. */
+    private long countGroupsUsingSharedTarget() {
+        long count = 0;
+        for (int i = 0; i < GROUPS; i++) {
+            Image.Route route = fixture.dataplane.routes.get(new Image.SniKey(1, "h" + i + ".example"));
+            Set<Endpoint> targets = fixture.dataplane.reachableTargets(route.group());
+            assertThat(targets).contains(ownTarget(i));
+            count += targets.contains(SHARED) ? 1 : 0;
+        }
+        return count;
+    }
+
+    private void reportHealth(HealthTrack.Status status) {
+        Result result = new Result(status, "");
+        fixture.report(new Event.HealthChanged(Map.of(new ProxyTarget("web", SHARED), Optional.of(result))));
+    }
+
+    private void resolveName(String address) {
+        fixture.report(new Event.NamesResolved(Map.of("shared.example", List.of(IpAddress.parse(address))), Map.of()));
+    }
+
+    private static Endpoint ownTarget(int group) {
+        return Endpoint.of("10.1." + group / 250 + "." + (1 + group % 250), 80);
+    }
+}
