@@ -155,7 +155,7 @@ __noinline bool order_prefetch(__u32 first)
 	return true;
 }
 
-/* Returns the port index position for the flow in flow_orders[index], or NO_SLOT if the flow has no NAT source port. */
+/* Returns port_home() for the flow in flow_orders[index], or NO_SLOT if the flow has no NAT source port. */
 __noinline int order_locate_port(__u32 index)
 {
 	const struct flow_order *order = bpf_map_lookup_elem(&flow_orders, &(__u32){ index });

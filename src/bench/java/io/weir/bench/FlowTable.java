@@ -118,7 +118,7 @@ final class FlowTable implements AutoCloseable {
         MemorySegment.copy(bytes, 0, destination, ValueLayout.JAVA_BYTE, offset, bytes.length);
     }
 
-    /** Makes {@link #add} skip the client and source ports that an earlier call used for this many flows. */
+    /** Makes {@link #add} start after the first {@code flows} flows, so that new flows do not collide with them. */
     void skip(int flows) {
         firstFlow = Math.ceilDiv(flows, FLOWS_PER_RUN) * FLOWS_PER_RUN;
     }

@@ -12,12 +12,14 @@ import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.net.Proxy;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -170,10 +172,23 @@ final class CheckConnection implements AutoCloseable {
         if (zone.isEmpty()) {
             return new InetSocketAddress(endpoint.address().toInetAddress(), endpoint.port());
         }
-        int index = NetworkInterfaces.index(zone.get())
-                .orElseThrow(() -> new NoInterfaceException("this host has no interface " + zone.get()));
+        int index = interfaceIndex(zone.get());
         return new InetSocketAddress(
                 Inet6Address.getByAddress(null, endpoint.address().bytes(), index), endpoint.port());
+    }
+
+    private static int interfaceIndex(String name) throws IOException {
+        OptionalInt index = NetworkInterfaces.index(name);
+        if (index.isPresent()) {
+            return index.getAsInt();
+        }
+        // The quick lookup also fails if no file descriptor is free. The JDK's slow lookup throws in that case, so that
+        // the target is not blamed.
+        NetworkInterface link = NetworkInterface.getByName(name);
+        if (link == null) {
+            throw new NoInterfaceException("this host has no interface " + name);
+        }
+        return link.getIndex();
     }
 
     private Duration elapsed() {

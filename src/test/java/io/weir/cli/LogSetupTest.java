@@ -52,12 +52,15 @@ class LogSetupTest {
     }
 
     @Test
-    void the_provider_of_the_weir_command_writes_the_same_lines_and_honors_a_named_logback_file() throws Exception {
-        assertThat(runAndReadLog("-Dcommand=true").stream().map(line -> line.replaceFirst("^[0-9:.]{12} ", "")))
+    void the_log_provider_applies_the_default_format_and_levels() {
+        assertThat(runAndReadLog("-DinstallProvider=true").stream().map(line -> line.replaceFirst("^[0-9:.]{12} ", "")))
                 .containsExactly("INFO  attached", "WARN  another library");
+    }
 
+    @Test
+    void the_log_provider_is_skipped_if_a_logback_file_is_configured() throws Exception {
         Path configFile = Files.writeString(directory.resolve("named.xml"), CUSTOM_CONFIG);
-        assertThat(runAndReadLog("-Dcommand=true", "-Dlogback.configurationFile=" + configFile))
+        assertThat(runAndReadLog("-DinstallProvider=true", "-Dlogback.configurationFile=" + configFile))
                 .containsExactly("own a dead peer");
     }
 
@@ -73,7 +76,7 @@ class LogSetupTest {
     static final class LogEmitter {
 
         public static void main(String[] arguments) {
-            if (Boolean.getBoolean("command")) {
+            if (Boolean.getBoolean("installProvider")) {
                 LogProvider.install();
             }
             if (Boolean.getBoolean("verbose")) {

@@ -136,7 +136,6 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
         });
     }
 
-    /** Writes a count of one connection for this proxy and target into the first CPU's counters. */
     @Test
     void a_new_target_uses_a_subnet_that_was_added_since_the_last_configuration_change() throws Exception {
         namespaces.run("lb", "ip address add 10.0.2.1/24 dev front");
@@ -161,6 +160,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
         });
     }
 
+    /** Writes a count of one connection for this proxy and target into the first CPU's counters. */
     private void putConnectionCount(int proxy, int target) {
         try (BpfMap connections = BpfMap.open(pinPath.resolve(AbiCheck.hash()).resolve(MapShape.CONNECTIONS));
                 Arena arena = Arena.ofConfined()) {

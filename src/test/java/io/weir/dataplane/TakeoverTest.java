@@ -93,7 +93,7 @@ class TakeoverTest extends TakeoverFixture {
             for (TrafficLab.Connection connection : connections) {
                 connection.disconnect();
             }
-            TrafficLab.await(() -> dataplane.counters().expiry().flows() == 0);
+            TrafficLab.awaitZero(() -> dataplane.counters().expiry().flows());
             assertThat(dataplane.counters().active(1)).isZero();
             assertThat(ConfirmedFlows.of(dataplane)).isEmpty();
         }
@@ -131,10 +131,10 @@ class TakeoverTest extends TakeoverFixture {
             for (TrafficLab.Connection connection : connections) {
                 connection.disconnect();
             }
-            TrafficLab.await(() -> recordCount() == 0);
-            TrafficLab.await(() -> dataplane.counters().expiry().flows() == 0);
-            TrafficLab.await(() -> dataplane.counters().active(1) == 0);
-            TrafficLab.await(() -> dataplane.counters().open(1, 1) == 0);
+            TrafficLab.awaitZero(() -> recordCount());
+            TrafficLab.awaitZero(() -> dataplane.counters().expiry().flows());
+            TrafficLab.awaitZero(() -> dataplane.counters().active(1));
+            TrafficLab.awaitZero(() -> dataplane.counters().open(1, 1));
             List<RawEvent> events = new ArrayList<>();
             try (EventSource source = dataplane.events()) {
                 source.read(events::add, 100);

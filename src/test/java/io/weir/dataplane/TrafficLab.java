@@ -33,6 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * A test network with three namespaces: a client, a load balancer and a target. The load balancer has the interfaces
@@ -220,6 +221,15 @@ final class TrafficLab {
                     .as("the condition holds before the deadline")
                     .isLessThan(deadline);
             LockSupport.parkNanos(POLL_NANOS);
+        }
+    }
+
+    /** Like {@link #await}, but a failure shows the counter's last value. */
+    static void awaitZero(LongSupplier counter) {
+        try {
+            await(() -> counter.getAsLong() == 0);
+        } catch (AssertionError timeout) {
+            throw new AssertionError("the counter is " + counter.getAsLong() + " instead of 0", timeout);
         }
     }
 

@@ -72,7 +72,7 @@ class TrafficRestartTest {
                     // Resizing the table must not corrupt the flow counters. They must return to zero when the closed
                     // flow expires.
                     TrafficLab.await(() -> ConfirmedFlows.of(third).isEmpty() && third.flowsOn(1) == 0);
-                    TrafficLab.await(() -> third.counters().expiry().flows() == 0);
+                    TrafficLab.awaitZero(() -> third.counters().expiry().flows());
                 }
             }
         }

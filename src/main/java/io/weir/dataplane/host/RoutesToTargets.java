@@ -8,14 +8,22 @@ import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
-/** Looks up this host's routes to targets, in the network namespace of the calling thread. */
+/**
+ * Looks up this host's routes to targets, in the network namespace of the calling thread. The results are cached, so use
+ * an instance only briefly.
+ */
 public final class RoutesToTargets implements AutoCloseable {
 
     private final RoutingTable table = new RoutingTable();
     private final List<Cidr> networks;
+
+    /** Many proxies can share a target, and each lookup takes two system calls. */
+    private final Map<Endpoint, Optional<Route>> cache = new HashMap<>();
 
     /** A route to a target. {@code network} is the subnet that this host shares with the target, if any. */
     public record Route(IpAddress source, Optional<Cidr> network) {
@@ -46,6 +54,10 @@ public final class RoutesToTargets implements AutoCloseable {
     }
 
     public Optional<Route> to(Endpoint target) {
+        return cache.computeIfAbsent(target, this::lookUp);
+    }
+
+    private Optional<Route> lookUp(Endpoint target) {
         IpAddress address = target.address();
         int zone = target.zone()
                 .map(name -> NetworkInterfaces.index(name).orElse(0))

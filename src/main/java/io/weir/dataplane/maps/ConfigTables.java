@@ -75,7 +75,10 @@ public final class ConfigTables implements AutoCloseable {
         }
     }
 
-    /** Deletes unused counters, access lists and proxy options. Call this after all writes of a change. */
+    /**
+     * Deletes unused access lists and proxy options, and stale counters if their cleanup is due. Call this after a
+     * configuration change is fully written.
+     */
     public void cleanUp() {
         connections.cleanUpIfDue();
         if (mayHaveUnused && (access.hasAny() || proxies.hasAny())) {

@@ -266,7 +266,7 @@ public sealed interface Event {
         }
     }
 
-    /** The number of failed checks of each target since the previous event of this kind. */
+    /** The number of failed checks since the previous event of this kind, for each target with a circuit breaker. */
     record ChecksFailed(Map<ProxyTarget, Long> targets) implements Fact {
         public ChecksFailed {
             targets = Map.copyOf(targets);

@@ -26,7 +26,10 @@ final class EngineReporter implements HealthProber.Sink {
     private final Map<ProxyTarget, Result> lastFailures = new ConcurrentHashMap<>();
     private final Set<ProxyTarget> reportedUnhealthy = ConcurrentHashMap.newKeySet();
 
-    /** Only circuit breakers count single failures. Reporting the others would keep the engine busy in an outage. */
+    /**
+     * Only these proxies have each failed check reported. A report makes the engine plan again, and only a circuit
+     * breaker needs it.
+     */
     private volatile Set<String> proxiesWithBreaker = Set.of();
 
     EngineReporter(Engine engine) {
@@ -81,7 +84,7 @@ final class EngineReporter implements HealthProber.Sink {
         }
     }
 
-    void updateBreakers(Stream<Proxy> proxies, Settings settings) {
+    void updateProxiesWithBreaker(Stream<Proxy> proxies, Settings settings) {
         proxiesWithBreaker = proxies.filter(
                         proxy -> proxy.circuitBreaker(settings).enabled())
                 .map(Proxy::name)

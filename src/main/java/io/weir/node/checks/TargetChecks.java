@@ -81,7 +81,7 @@ final class TargetChecks implements AutoCloseable {
      */
     synchronized void update(Snapshot snapshot, Set<ProxyTarget> recent, Set<ProxyTarget> peerChecked) {
         Settings settings = snapshot.settings().orElseThrow();
-        reporter.updateBreakers(snapshot.proxies().stream().map(ProxyStatus::proxy), settings);
+        reporter.updateProxiesWithBreaker(snapshot.proxies().stream().map(ProxyStatus::proxy), settings);
         // Rebuild the health checks only if they may have changed. Most updates change only a target's health.
         Map<ProxyTarget, Probe> probes = hasSameChecks(snapshot, settings)
                 ? configured

@@ -22,7 +22,7 @@ import java.util.Set;
 public final class DsrCheckRoutes {
 
     /** The host's addresses are cached, because reading hundreds of VIPs for every check would be too slow. */
-    private static final Duration MAX_AGE = Duration.ofMillis(200);
+    private static final Duration MAX_AGE = Duration.ofSeconds(1);
 
     private final CheckTable table;
     private final CachedRead<Map<String, Set<Cidr>>> networks =

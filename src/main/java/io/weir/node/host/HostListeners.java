@@ -24,13 +24,16 @@ import java.util.stream.Stream;
 public final class HostListeners {
     private HostListeners() {}
 
-    /** Returns the subnets of each Ethernet interface that has an address, for {@link Listen#interfacesAmong}. */
+    /**
+     * Returns the subnets of each Ethernet interface that has an address. An interface without a subnet has one /32 or
+     * /128 instead.
+     */
     public static Map<String, Set<Cidr>> networks() {
         Map<String, Set<Cidr>> networks = HostAddresses.assignedTo(HostAddresses.ethernetLinks()).stream()
                 .filter(assigned -> !assigned.address().isLinkLocal())
                 .collect(Collectors.groupingBy(
                         IfAddress::interfaceName, Collectors.mapping(IfAddress::network, Collectors.toSet())));
-        networks.replaceAll((_, prefixes) -> withoutHostPrefixes(prefixes));
+        networks.replaceAll((_, prefixes) -> subnetsOrOneHostPrefix(prefixes));
         return networks;
     }
 
@@ -38,7 +41,7 @@ public final class HostListeners {
      * Drops the /32 and /128 prefixes. Each VIP can add one, and every listener would have to search them all. If there
      * is no subnet, one host prefix stays, to show that the interface has an address.
      */
-    private static Set<Cidr> withoutHostPrefixes(Set<Cidr> prefixes) {
+    private static Set<Cidr> subnetsOrOneHostPrefix(Set<Cidr> prefixes) {
         Set<Cidr> subnets = prefixes.stream()
                 .filter(prefix -> !prefix.equals(Cidr.of(prefix.address())))
                 .collect(Collectors.toSet());

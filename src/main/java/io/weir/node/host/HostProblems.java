@@ -37,8 +37,6 @@ public final class HostProblems {
     /** The outgoing interfaces of the targets that {@link #findPaths} has looked up. */
     private final Map<Endpoint, String> paths = new HashMap<>();
 
-    private final Map<Endpoint, Optional<RoutesToTargets.Route>> knownRoutes = new HashMap<>();
-
     private HostProblems(Desired desired) {
         this.settings = desired.settings();
         this.proxies = HostListeners.expand(desired).proxies();
@@ -114,10 +112,8 @@ public final class HostProblems {
     private List<Finding> checkSources(Function<SourceChecks, Stream<Finding>> check) {
         try (RoutesToTargets routes = new RoutesToTargets()) {
             HostAddresses addresses = HostAddresses.read();
-            Function<Endpoint, Optional<RoutesToTargets.Route>> routeTo =
-                    target -> knownRoutes.computeIfAbsent(target, routes::to);
             return HostListeners.mergeCrossFamily(proxies.stream())
-                    .map(proxy -> new SourceChecks(proxy, targets(proxy), settings, addresses, paths, routeTo))
+                    .map(proxy -> new SourceChecks(proxy, targets(proxy), settings, addresses, paths, routes::to))
                     .flatMap(check)
                     .distinct()
                     .limit(FilterChecks.MAX_FINDINGS)

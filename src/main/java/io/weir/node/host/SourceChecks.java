@@ -101,7 +101,10 @@ record SourceChecks(
         return uses.stream().filter(use -> use.address().isPresent());
     }
 
-    /** A quick test that usually saves the route lookups of {@link #uses}. Only VIPs and listed addresses can be unusable. */
+    /**
+     * Whether a VIP or a configured source address may be unusable. No other address can be, so false lets the caller
+     * skip the route lookups of {@link #uses}.
+     */
     private boolean mayHaveUnusableSource() {
         return Stream.concat(proxy.sourceAddresses(settings).stream(), proxy.listen().addresses().stream())
                 .anyMatch(address -> unusable(new SourceUse(proxy.name(), Optional.of(address), Origin.LISTED, 1))

@@ -9,7 +9,7 @@ import java.lang.invoke.MethodHandles;
 import java.util.concurrent.CountDownLatch;
 import org.slf4j.LoggerFactory;
 
-/** Initializes libbpf and the BTF layouts on a second CPU, while the main thread parses the configuration. */
+/** Initializes libbpf and the BTF layouts on a background thread, while the main thread parses the configuration. */
 public final class WarmUp {
 
     private final CountDownLatch libbpfLinked = new CountDownLatch(1);
@@ -23,8 +23,8 @@ public final class WarmUp {
     }
 
     /**
-     * Waits until libbpf is linked. Call this before any native call: the classes for native calls depend on each
-     * other, so two threads that initialize them could deadlock.
+     * Waits until libbpf and the BTF layouts are initialized. Call this before any native call: the classes for native
+     * calls depend on each other, so two threads that initialize them could deadlock.
      */
     public void await() {
         if (thread.isAlive()) {

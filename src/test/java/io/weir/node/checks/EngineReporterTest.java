@@ -30,7 +30,7 @@ class EngineReporterTest {
         try (Engine engine =
                 new Engine(new MemoryDataplane(), (CountedFlows) _ -> 0, TargetCounters.NONE, Outbox.NONE)) {
             EngineReporter reporter = new EngineReporter(engine);
-            reporter.updateBreakers(desired.proxies().stream(), desired.settings());
+            reporter.updateProxiesWithBreaker(desired.proxies().stream(), desired.settings());
 
             reporter.onResult(
                     new ProxyTarget(proxy, Endpoint.of("10.0.0.1", 80)),
