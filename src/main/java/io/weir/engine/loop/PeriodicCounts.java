@@ -81,10 +81,17 @@ final class PeriodicCounts {
         circuitsAt = circuitsDue ? now + CIRCUIT_INTERVAL_MS : circuitsAt;
         Duration drainInterval = state.settings().control().drains().checkInterval();
         drainsAt = drainsDue ? now + drainInterval.toMillis() : drainsAt;
-        Map<ProxyTarget, Long> remaining = drainsDue ? connections(draining(state), plan.ids()) : Map.of();
+        Map<ProxyTarget, Long> remaining = drainsDue ? remainingConnections(state, plan) : Map.of();
         return circuitsDue
                 ? Optional.of(countForCircuits(plan, remaining))
                 : Optional.of(new Event.CountersRead(state.conditions().tallies(), Map.of(), remaining));
+    }
+
+    private Map<ProxyTarget, Long> remainingConnections(State state, ImagePlan plan) {
+        Map<ProxyTarget, Long> remaining = new HashMap<>(connections(draining(state), plan.ids()));
+        // A target in an outdated Maglev table may still get new connections, so its drain must not complete yet.
+        remaining.replaceAll((target, count) -> plan.postponed().contains(target) ? Math.max(1, count) : count);
+        return remaining;
     }
 
     /** If the event starts draining any targets, returns this node's connection count for each of them. */

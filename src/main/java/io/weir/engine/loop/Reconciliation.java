@@ -14,6 +14,7 @@ import io.weir.engine.plan.ImagePlan;
 import io.weir.engine.plan.ImagePlanner;
 import io.weir.engine.plan.Installed;
 import io.weir.engine.plan.ReuseDelay;
+import io.weir.model.LogPause;
 import io.weir.model.ProxyTarget;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,6 +47,7 @@ final class Reconciliation {
     private final RetirementChecks retirementChecks;
     private final SnapshotPublisher publisher;
     private final PeerUpdates peerUpdates;
+    private final LogPause replanWarnings = new LogPause(Duration.ofMinutes(1), System::nanoTime);
 
     private State state = State.INITIAL;
     private Optional<ImagePlan> plan = Optional.empty();
@@ -286,8 +288,7 @@ final class Reconciliation {
             return applied;
         } catch (RuntimeException refused) {
             if (applied.isEmpty()) {
-                publisher.logError(String.valueOf(refused.getMessage()));
-                replanAt = now + ReuseDelay.IN_FLIGHT_MS;
+                replanLater(String.valueOf(refused.getMessage()), now);
                 state = state.at(now); // otherwise a finished slow start stays due, and the engine never pauses
                 return applied;
             }
@@ -314,16 +315,19 @@ final class Reconciliation {
                 planned = ImagePlanner.derive(next, before, installed, now, mayPostpone);
             }
             if (!planned.postponed().isEmpty()) {
-                replanAt = now + ReuseDelay.IN_FLIGHT_MS;
-                if (before.postponed().isEmpty()) {
-                    LOG.warn(POSTPONED);
-                }
-                publisher.countError(POSTPONED);
+                replanLater(POSTPONED, now);
             }
             plan = Optional.of(planned);
             replicas = Event.ReplicasStored.NONE;
         }
         state = next;
+    }
+
+    /** Plans again when the tables that were freed by now can be reused. Logs at most once a minute. */
+    private void replanLater(String error, long now) {
+        replanAt = now + ReuseDelay.IN_FLIGHT_MS;
+        replanWarnings.write(_ -> LOG.warn("{}", error));
+        publisher.countError(error);
     }
 
     /** Combines the errors from attaching to interfaces into one exception. */

@@ -39,7 +39,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -253,40 +253,37 @@ final class ProxyParts {
                 if (isSame && hasSameWeights(group)) {
                     return last;
                 }
-                removedGroups.add(last);
             }
             Map<Group, GroupPlan> cache = persistent ? persistentPlans : plans;
             GroupPlan plan = cache.computeIfAbsent(group, _ -> GroupPlan.of(group, proxy, inputs, persistent, state));
+            List<TargetStatus> status = List.of();
             try {
-                List<TargetStatus> status = claim(plan);
-                GroupKind kind = isUsed ? tables(plan, status, last) : NO_TABLES;
+                status = claim(plan);
+                GroupKind kind = isUsed ? new GroupKind(table(plan.v4()), table(plan.v6())) : NO_TABLES;
+                Optional.ofNullable(last).ifPresent(removedGroups::add);
                 return new GroupPart(group, persistent, isUsed, kind, status);
             } catch (RefusedException full) {
+                boolean lacksOnlyTables = !status.isEmpty();
+                if (mayPostpone
+                        && lacksOnlyTables
+                        && last != null
+                        && last.isUsed()
+                        && last.group().equals(group)) {
+                    return postpone(last, new GroupPart(group, persistent, isUsed, NO_TABLES, status));
+                }
                 String context =
                         "proxy '" + proxy.name() + (route.get().isEmpty() ? "'" : "', route for " + route.get());
                 throw RefusedException.noRoom(context + ": " + full.getMessage(), full.retryAfterMs());
             }
         }
 
-        private GroupKind tables(GroupPlan plan, List<TargetStatus> status, @Nullable GroupPart last) {
-            try {
-                return new GroupKind(table(plan.v4()), table(plan.v6()));
-            } catch (RefusedException full) {
-                // The old tables are usable only while the group still holds the target indices that they contain.
-                if (!mayPostpone
-                        || last == null
-                        || !last.isUsed()
-                        || !indices(status).containsAll(indices(last.status()))) {
-                    throw full;
-                }
-                status.forEach(target -> target.endpoint()
-                        .ifPresent(endpoint -> postponed.add(new ProxyTarget(proxy.name(), endpoint))));
-                return last.kind();
-            }
-        }
-
-        private static Set<Integer> indices(List<TargetStatus> status) {
-            return status.stream().map(TargetStatus::index).collect(Collectors.toSet());
+        /** Keeps a group's old targets and tables, and releases the target indices of the version that did not fit. */
+        private GroupPart postpone(GroupPart kept, GroupPart abandoned) {
+            removedGroups.add(abandoned);
+            Stream.concat(kept.status().stream(), abandoned.status().stream())
+                    .flatMap(target -> target.endpoint().stream())
+                    .forEach(endpoint -> postponed.add(new ProxyTarget(proxy.name(), endpoint)));
+            return kept;
         }
 
         private Slice table(GroupPlan.TableSpec spec) {

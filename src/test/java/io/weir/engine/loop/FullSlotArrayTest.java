@@ -2,6 +2,7 @@ package io.weir.engine.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.engine.DrainStatus;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.HealthChanged.Result;
@@ -11,13 +12,13 @@ import io.weir.model.IpAddress;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack;
 import io.weir.testing.MemoryDataplane;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -47,13 +48,36 @@ class FullSlotArrayTest {
         reportHealth(HealthTrack.Status.UNHEALTHY);
         assertThat(fixture.engine.snapshot().lastError().orElseThrow()).contains("keep their old weights");
 
-        for (long remaining = countGroupsUsingSharedTarget(); remaining > 0; ) {
-            fixture.advance(2_000);
-            long before = remaining;
-            remaining = countGroupsUsingSharedTarget();
-            assertThat(remaining).isLessThan(before);
-        }
-        assertThat(fixture.engine.snapshot().lastError()).isEmpty();
+        advanceUntilUnused(SHARED);
+    }
+
+    @Test
+    void a_new_address_replaces_the_old_one_in_several_steps_and_the_old_one_is_freed() {
+        reportHealth(HealthTrack.Status.UNHEALTHY);
+        resolveName("10.0.0.3");
+
+        advanceUntilUnused(Endpoint.of("10.0.0.2", 80));
+
+        assertThat(countGroupsUsing(SHARED)).isZero();
+        assertThat(countGroupsUsing(Endpoint.of("10.0.0.3", 80))).isEqualTo(GROUPS);
+        fixture.apply("web: eth0 443 tcp -> 10.0.0.9:80");
+        fixture.advance(600_000);
+        assertThat(fixture.dataplane.targets.values()).containsExactly(Endpoint.of("10.0.0.9", 80));
+    }
+
+    @Test
+    void a_drain_does_not_complete_while_its_target_is_in_an_outdated_table() {
+        ProxyTarget drained = new ProxyTarget("web", ownTarget(GROUPS - 1));
+        fixture.flows.put(indexOf(drained.endpoint()), 5L);
+        fixture.submit(new Event.StartDrain(Optional.empty(), drained.endpoint(), Optional.empty()));
+        resolveName("10.0.0.3");
+        fixture.flows.clear();
+
+        fixture.advance(2_000);
+        assertThat(drainState(drained)).isEqualTo(DrainStatus.State.DRAINING);
+
+        IntStream.range(0, 5).forEach(_ -> fixture.advance(2_000));
+        assertThat(drainState(drained)).isEqualTo(DrainStatus.State.COMPLETED);
     }
 
     @Test
@@ -62,12 +86,16 @@ class FullSlotArrayTest {
                 fixture.submit(new Event.StartDrain(Optional.empty(), SHARED, Optional.empty()));
 
         assertThat(drain.exceptionNow()).hasMessageContaining("no room for the table");
-        assertThat(countGroupsUsingSharedTarget()).isEqualTo(GROUPS);
+        assertThat(countGroupsUsing(SHARED)).isEqualTo(GROUPS);
     }
 
     @Test
     void a_change_that_does_not_fit_is_retried_every_two_seconds_even_after_a_slow_start_has_ended() {
-        resolveName("10.0.0.3");
+        fixture.apply("web: eth0 443 tcp -> " + SHARED + " shared.example:80");
+        // These addresses exceed the limit on targets.
+        resolveName(IntStream.range(0, 17_000)
+                .mapToObj(i -> "10.2." + i / 250 + "." + (1 + i % 250))
+                .toArray(String[]::new));
         reportHealth(HealthTrack.Status.UNHEALTHY);
         reportHealth(HealthTrack.Status.HEALTHY);
         fixture.advance(60_000);
@@ -77,17 +105,44 @@ class FullSlotArrayTest {
         assertThat(fixture.engine.snapshot().generation()).isEqualTo(generation);
         fixture.advance(1);
         assertThat(fixture.engine.snapshot().generation()).isEqualTo(generation + 1);
-        assertThat(fixture.engine.snapshot().lastError().orElseThrow()).contains("no room for the table");
+        assertThat(fixture.engine.snapshot().lastError().orElseThrow()).contains("no room for");
+    }
+
+    private void advanceUntilUnused(Endpoint target) {
+        for (long remaining = countGroupsUsing(target); remaining > 0; ) {
+            fixture.advance(2_000);
+            long before = remaining;
+            remaining = countGroupsUsing(target);
+            assertThat(remaining).isLessThan(before);
+        }
+        assertThat(fixture.engine.snapshot().lastError()).isEmpty();
+    }
+
+    private int indexOf(Endpoint target) {
+        return fixture.dataplane.targets.entrySet().stream()
+                .filter(entry -> entry.getValue().equals(target))
+                .findAny()
+                .orElseThrow()
+                .getKey();
+    }
+
+    private DrainStatus.State drainState(ProxyTarget target) {
+        return fixture.engine
+                .snapshot()
+                .conditions()
+                .drain(target)
+                .orElseThrow()
+                .state();
     }
 
     /** Also checks that each route still reaches its own target, which shows that no table was overwritten. */
-    private long countGroupsUsingSharedTarget() {
+    private long countGroupsUsing(Endpoint target) {
         long count = 0;
         for (int i = 0; i < GROUPS; i++) {
             Image.Route route = fixture.dataplane.routes.get(new Image.SniKey(1, "h" + i + ".example"));
             Set<Endpoint> targets = fixture.dataplane.reachableTargets(route.group());
             assertThat(targets).contains(ownTarget(i));
-            count += targets.contains(SHARED) ? 1 : 0;
+            count += targets.contains(target) ? 1 : 0;
         }
         return count;
     }
@@ -97,8 +152,12 @@ class FullSlotArrayTest {
         fixture.report(new Event.HealthChanged(Map.of(new ProxyTarget("web", SHARED), Optional.of(result))));
     }
 
-    private void resolveName(String address) {
-        fixture.report(new Event.NamesResolved(Map.of("shared.example", List.of(IpAddress.parse(address))), Map.of()));
+    private void resolveName(String... addresses) {
+        fixture.report(new Event.NamesResolved(
+                Map.of(
+                        "shared.example",
+                        Stream.of(addresses).map(IpAddress::parse).toList()),
+                Map.of()));
     }
 
     private static Endpoint ownTarget(int group) {
