@@ -86,22 +86,17 @@ static __always_inline struct member_list member_list_of(struct group slice)
 	};
 }
 
-static __always_inline bool is_listed(__u32 from, __u32 count, __u32 target)
+/* A binary search. It chooses the half without a branch, which the CPU would mispredict half of the time. */
+__noinline bool is_listed(__u32 from, __u32 count, __u32 target)
 {
-	for (int i = 0; i < MEMBERS_STEPS && count; i++) {
-		__u32 half = count / 2;
-		int found = member_word(from + half);
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < MEMBERS_STEPS && count > 1; i++) {
+		const __u32 half = count / 2;
 
-		if (found == (int)target)
-			return true;
-		if (found < (int)target) {
-			from += half + 1;
-			count -= half + 1;
-		} else {
-			count = half;
-		}
+		from += half & ~mask_if_less(target, (__u16)member_word(from + half));
+		count -= half;
 	}
-	return false;
+	return count && member_word(from) == (int)target;
 }
 
 __noinline bool has_slot_in_part(__u32 offset, __u32 size, __u32 target)

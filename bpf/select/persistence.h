@@ -47,14 +47,27 @@ static __always_inline int latest_target(const struct persistence *stored)
 	return known ? (__u16)*known : -1;
 }
 
+/* Whether this target has the address and port that the client's latest connection used. */
+static __always_inline bool is_latest_target(int index, const struct persistence *stored)
+{
+	const struct target *target = bpf_map_lookup_elem(&targets, &index);
+
+	return target && target->port == stored->port && target->family == stored->family &&
+	       same_address(target->address, stored->address);
+}
+
 /*
  * Returns the index of the target that a session persistence entry points to. Returns -1 if that target has failed or
  * has left the group. A draining target is still returned, so that it keeps its clients.
  */
 static __always_inline int stored_target(struct choice *choice, struct persistence *stored)
 {
-	int latest = latest_target(stored);
+	int latest = choice->is_by_client ? slot_target(choice->slice.offset + choice->slot) : -1;
 
+	/* Most clients are stored with the target that their hash selects, which saves two searches. */
+	if (is_latest_target(latest, stored))
+		return latest;
+	latest = latest_target(stored);
 	if (latest >= 0 && is_in_list(choice, latest, true))
 		return latest;
 #pragma clang loop unroll(disable)

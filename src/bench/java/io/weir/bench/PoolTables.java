@@ -22,6 +22,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 
 /** Sets up the BPF maps to measure one balancing option, such as round robin, on a listener with eight targets. */
@@ -42,6 +43,8 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         MAX_CONNECTIONS("max-connections", 0),
         RETRIES("retries", 0),
         STORED("stored persistence", Flag.STORED.bit() | Flag.PERSISTENT.bit()),
+        /** As before any change of the group: each client is stored with the target that its hash selects. */
+        STORED_AS_HASHED("stored as hashed", STORED.flags),
         FEW_DENIED("deny 10", Flag.ACCESS.bit()),
         MANY_DENIED("deny 100,000", Flag.ACCESS.bit());
 
@@ -52,6 +55,10 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
             this.label = label;
             this.flags = flags;
         }
+
+        boolean isStored() {
+            return (flags & Flag.STORED.bit()) != 0;
+        }
     }
 
     /** Writes a TCP listener with the given balancing option to the BPF maps. The mode is NAT or full NAT. */
@@ -61,7 +68,8 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
             writeListener(option, mode, arena);
             switch (option) {
                 case MAX_CONNECTIONS -> writeLimits();
-                case STORED -> writePersistence();
+                case STORED -> writePersistence(client -> client);
+                case STORED_AS_HASHED -> writePersistence(PoolTables::hashedSlot);
                 case FEW_DENIED -> deny(10, arena);
                 case MANY_DENIED -> deny(100_000, arena);
                 default -> {}
@@ -115,7 +123,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         MemorySegment service = ServiceAbi.Service.LAYOUT.allocate(arena);
         ServiceAbi.Service.FLAGS.set(service, applyMode(mode, service) | option.flags);
         ServiceAbi.Service.RETRIES.set(service, option == Option.RETRIES ? 2 : 0);
-        if (option == Option.STORED) {
+        if (option.isStored()) {
             MemorySegment options = ServiceAbi.Service.OPTIONS.slice(service, 0);
             PoolAbi.ProxyOptions.PERSISTENCE_TIMEOUT_SEC.set(options, PERSISTENCE_SECONDS);
             PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.set(options, 0, Integer.SIZE);
@@ -133,7 +141,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
     }
 
     /** Creates session persistence entries for the first 50,000 client addresses. */
-    private void writePersistence() {
+    private void writePersistence(IntUnaryOperator slotOfClient) {
         new KernelPersistence(tables.map(MapShape.PERSISTENCE), new Jiffies(hz), driver::jiffies)
                 .merge(IntStream.range(0, 50_000)
                         .mapToObj(client -> new PersistenceEntry(
@@ -143,10 +151,19 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
                                 Optional.of(new Endpoint(
                                         IpAddress.ofBytes(ADDRESSES.target()),
                                         Optional.empty(),
-                                        Addresses.TARGET_PORT + client % TARGETS)),
+                                        Addresses.TARGET_PORT + slotOfClient.applyAsInt(client) % TARGETS)),
                                 Duration.ZERO,
                                 Duration.ofSeconds(PERSISTENCE_SECONDS)))
                         .toList());
+    }
+
+    /** Follows {@code flow_hash()} in {@code bpf/select/maglev.h}. */
+    private static int hashedSlot(int client) {
+        long address = IpAddress.ofBytes(ADDRESSES.clientOf(client << Addresses.PORT_BITS))
+                .low();
+        long mixed = (0x9e3779b97f4a7c15L ^ address) * 0xbf58476d1ce4e5b9L;
+        long hash = (mixed ^ mixed >>> 32) * 0x94d049bb133111ebL >>> 32;
+        return (int) (hash * SLOTS >>> 32);
     }
 
     /** Adds random /24 networks to the deny list. None of them contains a client of the benchmark. */

@@ -61,7 +61,7 @@ final class Pools implements Part {
                             driver,
                             wire,
                             Mode.FULL_NAT,
-                            EnumSet.of(Option.NONE, Option.LEAST_CONNECTIONS, Option.STORED),
+                            EnumSet.of(Option.NONE, Option.LEAST_CONNECTIONS, Option.STORED, Option.STORED_AS_HASHED),
                             effort,
                             rows);
                 }
@@ -98,7 +98,7 @@ final class Pools implements Part {
                 Row row = new InterleavedRunner(driver, effort).measure(name, variants, Packets.XDP_REDIRECT);
                 for (Option option : options) {
                     if (option != Option.NONE) {
-                        double maxRatio = option == Option.LEAST_CONNECTIONS || option == Option.STORED ? 1.25 : 1.1;
+                        double maxRatio = option == Option.LEAST_CONNECTIONS || option.isStored() ? 1.25 : 1.1;
                         row = row.withGoal(Goal.atMost(
                                 option.label + " / none", row.ratio(option.label, Option.NONE.label), maxRatio));
                     }
