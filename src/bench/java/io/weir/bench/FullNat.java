@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.bench;
 
+import io.weir.dataplane.abi.Sizes;
+import io.weir.dataplane.maps.PortIndex;
 import io.weir.stats.Reason;
 import io.weir.testing.BackgroundProcess;
 import io.weir.testing.Leftovers;
@@ -90,7 +92,8 @@ final class FullNat implements Part {
                             + " flows";
                     Row row = new InterleavedRunner(driver, effort).measure(name, variants, Packets.XDP_REDIRECT);
                     double maxRatio = isReply ? 1.2 : 1.15;
-                    rows.accept(row.withGoal(Goal.atMost("full NAT / nat", row.ratio(FULL, NAT), maxRatio)));
+                    rows.accept(row.withGoal(Goal.atMost("full NAT / nat", row.ratio(FULL, NAT), maxRatio))
+                            .withNote(isReply ? memoryLimit(row, flows) : ""));
                 }
             }
             nat.requireOnly(Reason.NONE);
@@ -104,6 +107,16 @@ final class FullNat implements Part {
                         .withGoal(Goal.atMost(NAT, row.median(NAT), 0)));
             }
         }
+    }
+
+    /** Describes the ratio that a reply would have if full NAT added nothing but one read of the source port index. */
+    private static String memoryLimit(Row replies, int flows) {
+        int indexBytes = new Sizes(CONNECTIONS).portBuckets() * PortIndex.SET_BYTES;
+        // With many flows, several of them share a cache line.
+        int lines = Math.min(flows, Integer.highestOneBit(indexBytes / MemoryLatency.LINE_BYTES));
+        double nanos = MemoryLatency.bpfArrayReadNanos(indexBytes, lines);
+        return "one read of the index takes " + Numbers.format(nanos) + " ns, which alone gives "
+                + Numbers.format(1 + nanos / replies.median(NAT));
     }
 
     private static Samples portIndexBytesPerFlow(WeirTables tables) throws IOException {
