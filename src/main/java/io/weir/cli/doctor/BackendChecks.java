@@ -22,14 +22,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -59,16 +61,21 @@ public final class BackendChecks {
 
     public List<Finding> reachability() {
         List<Backend> backends = Backend.of(desired);
-        List<Finding> findings = new ArrayList<>();
-        backends.stream()
-                .limit(MAX_BACKENDS)
-                .map(backend -> CompletableFuture.supplyAsync(() -> test(backend), Thread.ofPlatform()::start))
-                .toList() // start all checks before waiting, because a silent backend takes seconds
-                .forEach(future -> future.join().ifPresent(findings::add));
+        List<Finding> findings = inParallel(backends, this::test);
         if (backends.size() > MAX_BACKENDS) {
             findings.add(warning("only " + MAX_BACKENDS + " of " + backends.size()
                     + " backends were tested: 'weir health' lists all"));
         }
+        return findings;
+    }
+
+    private static List<Finding> inParallel(List<Backend> backends, Function<Backend, Optional<Finding>> check) {
+        List<Finding> findings = new ArrayList<>();
+        backends.stream()
+                .limit(MAX_BACKENDS)
+                .map(backend -> CompletableFuture.supplyAsync(() -> check.apply(backend), Thread.ofPlatform()::start))
+                .toList() // start all checks before waiting, because each may run into a timeout
+                .forEach(future -> future.join().ifPresent(findings::add));
         return findings;
     }
 
@@ -116,27 +123,35 @@ public final class BackendChecks {
 
     /** Reports backends that wrongly answer ARP for the VIP. Needs CAP_NET_RAW. */
     public List<Finding> arpForVips() {
-        Map<List<Object>, Set<Long>> cache = new HashMap<>();
-        List<Finding> findings = new ArrayList<>();
-        for (Backend backend : Backend.of(desired).stream().limit(MAX_BACKENDS).toList()) {
-            Optional<IpAddress> vip =
-                    backend.proxy().listen().address().filter(address -> address.family() == IpAddress.Family.V4);
-            boolean isIpv4Dsr = backend.address().family() == IpAddress.Family.V4
-                    && backend.proxy().directReturn().isPresent();
-            Optional<String> link = network.interfaceTo(backend.endpoint());
-            if (!isIpv4Dsr || vip.isEmpty() || link.isEmpty()) {
-                continue;
-            }
-            Function<IpAddress, Set<Long>> owners =
-                    address -> cache.computeIfAbsent(List.of(link.get(), address), _ -> arpProbe(link.get(), address));
-            Set<Long> vipOwners = owners.apply(vip.get());
-            if (!vipOwners.isEmpty() && !Collections.disjoint(vipOwners, owners.apply(backend.address()))) {
-                findings.add(problem(backend + " answers ARP for the VIP " + vip.get()
-                        + ", so clients may bypass the load balancer: set net.ipv4.conf.all.arp_ignore=1 there, as 'weir backend "
-                        + backend.proxy().name() + "' does"));
-            }
+        Map<List<Object>, CompletableFuture<Set<Long>>> probes = new ConcurrentHashMap<>();
+        BiFunction<String, IpAddress, Set<Long>> owners = (link, address) -> probes.computeIfAbsent(
+                        List.of(link, address),
+                        _ -> CompletableFuture.supplyAsync(() -> arpProbe(link, address), Thread.ofPlatform()::start))
+                .join();
+        try {
+            return inParallel(Backend.of(desired), backend -> arpForVip(backend, owners));
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
         }
-        return findings;
+    }
+
+    /** @param owners returns the MAC addresses that answer ARP for an address on an interface */
+    private Optional<Finding> arpForVip(Backend backend, BiFunction<String, IpAddress, Set<Long>> owners) {
+        Optional<IpAddress> vip =
+                backend.proxy().listen().address().filter(address -> address.family() == IpAddress.Family.V4);
+        boolean isIpv4Dsr = backend.address().family() == IpAddress.Family.V4
+                && backend.proxy().directReturn().isPresent();
+        Optional<String> link = network.interfaceTo(backend.endpoint());
+        if (!isIpv4Dsr || vip.isEmpty() || link.isEmpty()) {
+            return Optional.empty();
+        }
+        Set<Long> vipOwners = owners.apply(link.get(), vip.get());
+        if (vipOwners.isEmpty() || Collections.disjoint(vipOwners, owners.apply(link.get(), backend.address()))) {
+            return Optional.empty();
+        }
+        return Optional.of(problem(backend + " answers ARP for the VIP " + vip.get()
+                + ", so clients may bypass the load balancer: set net.ipv4.conf.all.arp_ignore=1 there, as 'weir backend "
+                + backend.proxy().name() + "' does"));
     }
 
     /**
