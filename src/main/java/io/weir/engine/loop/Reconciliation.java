@@ -37,7 +37,7 @@ final class Reconciliation {
     private static final int MAX_COMMANDS_PER_BATCH = 256;
 
     private static final String POSTPONED =
-            "some groups keep their old weights until there is room for their new Maglev tables;"
+            "some groups, such as one of proxy '%s', keep their old weights until there is room for their new Maglev tables;"
                     + " if this lasts, write fewer groups, or give more of them the same targets and weights";
 
     private final Dataplane dataplane;
@@ -314,9 +314,10 @@ final class Reconciliation {
                 next = withFailovers.at(now);
                 planned = ImagePlanner.derive(next, before, installed, now, mayPostpone);
             }
-            if (!planned.postponed().isEmpty()) {
-                replanLater(POSTPONED, now);
-            }
+            planned.postponed().stream()
+                    .map(ProxyTarget::proxy)
+                    .min(String::compareTo)
+                    .ifPresent(proxy -> replanLater(POSTPONED.formatted(proxy), now));
             plan = Optional.of(planned);
             replicas = Event.ReplicasStored.NONE;
         }

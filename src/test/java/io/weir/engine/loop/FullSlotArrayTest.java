@@ -4,14 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.engine.DrainStatus;
 import io.weir.engine.Snapshot;
+import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.HealthChanged.Result;
 import io.weir.engine.image.Image;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack;
+import io.weir.policy.HybridTime;
+import io.weir.policy.SharedFact;
 import io.weir.testing.MemoryDataplane;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -46,7 +51,8 @@ class FullSlotArrayTest {
     @Test
     void a_failed_target_is_removed_from_all_groups_in_several_steps() {
         reportHealth(HealthTrack.Status.UNHEALTHY);
-        assertThat(fixture.engine.snapshot().lastError().orElseThrow()).contains("keep their old weights");
+        assertThat(fixture.engine.snapshot().lastError().orElseThrow())
+                .contains("such as one of proxy 'web', keep their old weights");
 
         advanceUntilUnused(SHARED);
     }
@@ -77,6 +83,32 @@ class FullSlotArrayTest {
         assertThat(drainState(drained)).isEqualTo(DrainStatus.State.DRAINING);
 
         IntStream.range(0, 5).forEach(_ -> fixture.advance(2_000));
+        assertThat(drainState(drained)).isEqualTo(DrainStatus.State.COMPLETED);
+    }
+
+    @Test
+    void a_drain_from_a_peer_completes_only_after_its_target_has_left_the_last_table() {
+        ProxyTarget drained = new ProxyTarget("web", SHARED);
+        HybridTime start = new HybridTime(1, 0, new NodeId("lb-2"));
+        SharedFact.Drain drain = new SharedFact.Drain(start, Duration.ofMinutes(5), Optional.empty());
+        fixture.report(new ClusterUpdate(
+                new NodeId("lb-1"),
+                Map.of(),
+                Map.of(),
+                Map.of(drained, drain),
+                Map.of(),
+                Map.of(),
+                Optional.empty(),
+                Set.of(),
+                NodeId::name));
+        assertThat(countGroupsUsing(SHARED)).isStrictlyBetween(0L, (long) GROUPS);
+
+        while (countGroupsUsing(SHARED) > 0) {
+            assertThat(drainState(drained)).isEqualTo(DrainStatus.State.DRAINING);
+            fixture.advance(2_000);
+        }
+        fixture.advance(2_000);
+
         assertThat(drainState(drained)).isEqualTo(DrainStatus.State.COMPLETED);
     }
 
