@@ -6,6 +6,7 @@ import io.weir.model.CircuitBreaker;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Candidate;
 import io.weir.policy.Cause;
+import io.weir.policy.Circuit;
 import io.weir.policy.Drain;
 import io.weir.policy.Exclusion;
 import io.weir.policy.HealthTrack.Status;
@@ -57,7 +58,7 @@ public record Adjustment(
         Set<ProxyTarget> adjusted = StateMaps.keys(state.checks().local(), result -> result.status() == Status.UNKNOWN);
         adjusted.addAll(StateMaps.unhealthy(conditions));
         adjusted.addAll(conditions.forced().keySet());
-        adjusted.addAll(conditions.circuits().keySet());
+        adjusted.addAll(StateMaps.keys(conditions.circuits(), circuit -> !(circuit instanceof Circuit.Closed)));
         adjusted.addAll(conditions.drains().keySet());
         adjusted.addAll(conditions.backSince().keySet());
         if (adjusted.isEmpty()) {

@@ -89,7 +89,8 @@ public record Hooks(Set<String> replies) {
         // to a local target uses source NAT in two cases:
         // - the flow is translated between IPv4 and IPv6
         // - the flow was taken over from a peer
-        if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
+        if (names.contains(LOOPBACK)
+                && state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
         // Treat targets such as 127.0.0.1 separately, because peers cannot reach them. Only IPv4/IPv6 translation
