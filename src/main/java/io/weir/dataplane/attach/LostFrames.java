@@ -6,6 +6,8 @@ import io.weir.linux.KernelException;
 import io.weir.linux.bpf.BpfLink;
 import io.weir.linux.bpf.BpfObject;
 import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.KernelTypes;
+import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
@@ -24,7 +26,8 @@ public final class LostFrames implements AutoCloseable {
     private final List<BpfLink> links = new ArrayList<>();
 
     public LostFrames(BpfMaps maps) {
-        try (BpfObject object = BpfObject.open(OBJECT, ObjectFiles.read(OBJECT))) {
+        try (BpfObject object =
+                BpfObject.open(OBJECT, MemorySegment.ofArray(ObjectFiles.read(OBJECT)), KernelTypes.FILE)) {
             maps.shareWith(object);
             object.load();
             attach(object, "weir_lost", "xdp_devmap_xmit");

@@ -3,7 +3,6 @@ package io.weir.linux.bpf;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.testing.Clang;
 import io.weir.testing.KernelTest;
 import java.io.IOException;
@@ -14,6 +13,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @KernelTest
 class KernelTypesTest {
@@ -36,12 +37,31 @@ class KernelTypesTest {
         int expected = System.getProperty("os.arch").equals("amd64") ? 0b101 : 0b001;
 
         assertThat(KernelTypes.FILE).isPresent();
-        assertThat(probe(KernelTypes.FILE)).isEqualTo(expected);
-        assertThat(probe(Optional.empty())).isEqualTo(expected);
+        assertThat(probe(PROBE, KernelTypes.FILE)).isEqualTo(expected);
+        assertThat(probe(PROBE, Optional.empty())).isEqualTo(expected);
     }
 
-    private static int probe(Optional<String> types) {
-        try (BpfObject object = BpfObject.open("probe", MemorySegment.ofArray(PROBE), types)) {
+    @ParameterizedTest
+    @ValueSource(strings = {"net_device, ifindex", "net_device, nd_net.net", "net, net_cookie"})
+    void minimal_btf_has_the_offset_and_size_of_each_member_that_the_tracepoints_read(String member) {
+        byte[] elf = Clang.compileBpf("""
+                #include <linux/bpf.h>
+                #include <bpf/bpf_core_read.h>
+                #include <bpf/bpf_helpers.h>
+                #pragma clang attribute push(__attribute__((preserve_access_index)), apply_to = record)
+                struct net { __u64 net_cookie; };
+                struct net_device { int ifindex; struct { struct net *net; } nd_net; };
+                #pragma clang attribute pop
+                SEC("tc") int probe(void *context) {
+                    return bpf_core_field_offset(struct %1$s) << 8 | bpf_core_field_size(struct %1$s);
+                }
+                """.formatted(member));
+
+        assertThat(probe(elf, KernelTypes.FILE)).isEqualTo(probe(elf, Optional.empty()));
+    }
+
+    private static int probe(byte[] elf, Optional<String> types) {
+        try (BpfObject object = BpfObject.open("probe", MemorySegment.ofArray(elf), types)) {
             object.load();
             try (BpfProgram program = object.program("probe").loaded()) {
                 return program.run();
@@ -55,22 +75,25 @@ class KernelTypesTest {
      */
     @Test
     void the_bpf_sources_use_only_the_expected_kernel_types() throws IOException {
-        assertThat(ObjectFiles.NAMES).doesNotContain("weir_lost");
         StringBuilder sources = new StringBuilder();
         try (Stream<Path> files = Files.walk(Path.of("bpf"))) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
-                // Skip weir_lost. Unlike the other programs, it is loaded with the kernel's full BTF, so it may use any
-                // kernel type.
-                sources.append(file.endsWith("weir_lost.bpf.c") ? "" : Files.readString(file));
+                sources.append(Files.readString(file));
             }
         }
 
-        assertThat(Pattern.compile("(?i)bpf_core_\\w+\\([^,)]*|preserve_\\w+")
+        assertThat(Pattern.compile("BPF_CORE_\\w+\\([^)]*|bpf_core_\\w+\\([^,)]*|preserve_\\w+")
                         .matcher(sources)
                         .results()
                         .map(match -> match.group()))
                 .containsOnly(
-                        "bpf_core_type_exists(struct " + KernelTypes.X86_ONLY,
-                        "bpf_core_enum_value_exists(enum " + KernelTypes.HELPER_IDS);
+                        "bpf_core_type_exists(struct cpuinfo_x86",
+                        "bpf_core_enum_value_exists(enum bpf_func_id",
+                        "BPF_CORE_READ(known, ifindex",
+                        "BPF_CORE_READ(known, nd_net.net, net_cookie",
+                        "preserve_access_index");
+        assertThat(sources.toString().split("preserve_access_index"))
+                .as("parts around the three kernel structs")
+                .hasSize(4);
     }
 }
