@@ -15,7 +15,7 @@
 # Prints the class path. It uses copies of the libraries, because other users cannot read the Maven repository in the builder's home.
 runtime_class_path() {
     local jar jars path=$TARGET/weir.jar:$TARGET/lib/upgraded-picocli.jar
-    IFS=: read -ra jars <<<"$(<"$TARGET/classpath.runtime")"
+    IFS=: read -ra jars <"$TARGET/classpath.runtime" || true # read fails because the line has no newline
     for jar in "${jars[@]}"; do path+=:$TARGET/lib/${jar##*/}; done
     echo "$path"
 }

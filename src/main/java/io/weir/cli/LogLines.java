@@ -7,8 +7,10 @@ import ch.qos.logback.core.LayoutBase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.ZoneId;
+import java.time.Instant;
+import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.TimeZone;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,8 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class LogLines extends LayoutBase<ILoggingEvent> {
 
     private static final boolean JOURNAL = isJournal(System.getenv("JOURNAL_STREAM"), Path.of("/proc/self/fd/2"));
-    private static final DateTimeFormatter TIME =
-            DateTimeFormatter.ofPattern("HH:mm:ss.SSS").withZone(ZoneId.systemDefault());
+    private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("HH:mm:ss.SSS");
 
     private final boolean withExceptions;
 
@@ -33,7 +34,14 @@ public final class LogLines extends LayoutBase<ILoggingEvent> {
                 + (withExceptions ? ThrowableProxyUtil.asString(event.getThrowableProxy()) : ""));
         return JOURNAL
                 ? withPriority(event.getLevel(), text)
-                : String.format("%s %-5s ", TIME.format(event.getInstant()), event.getLevel()) + text;
+                : String.format("%s %-5s ", localTime(event.getInstant(), TimeZone.getDefault()), event.getLevel())
+                        + text;
+    }
+
+    /** Avoids ZoneId.systemDefault(), whose first call opens every jar in search of time zone providers. */
+    static String localTime(Instant instant, TimeZone zone) {
+        int offsetMillis = zone.getOffset(instant.toEpochMilli());
+        return TIME.format(instant.atOffset(ZoneOffset.ofTotalSeconds(offsetMillis / 1000)));
     }
 
     public static String formatProblem(String problem) {

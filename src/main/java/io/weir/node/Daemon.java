@@ -112,15 +112,15 @@ public final class Daemon implements Configurations, AutoCloseable {
         LineFile problemFile = RuntimeFile.CONFIG_PROBLEMS.of(settings.pinPath());
         node.outages.addSingle(Kind.CONFIG_UNSAVED, reload.unsaved()::warning);
         node.outages.afterPoll(outages -> recordConfigProblems(outages, problemFile));
-        Thread.ofVirtual()
-                .name("weir-obstacles")
-                .start(() -> HostProblems.atStart(node.status()).forEach(LOG::warn));
         watch.ifPresent(ConfigWatch::start);
         source.filter(_ -> request.watch()).ifPresent(this::reloadIfChanged);
     }
 
     /** Waits for the first health checks, then notifies systemd. Another thread may stop the node during the wait. */
     public void awaitReady() {
+        Thread.ofVirtual()
+                .name("weir-obstacles")
+                .start(() -> HostProblems.atStart(node.status()).forEach(LOG::warn));
         node.probes.awaitFirstChecks();
         systemd = SystemdNotifier.ofThisProcess(
                 () -> SystemdNotifier.summary(node.status()),

@@ -203,12 +203,15 @@ public final class Node implements AutoCloseable {
                         outages::all));
 
         // 4. Resolve the host names, restore the state of the previous process, and apply the configuration.
-        dataplane.awaitPrograms();
         EngineOperations local = new EngineOperations(engine, probes, stateStore::flush, network::awaitInterfaces);
         local.allowUnresolved(optionalHosts);
         probes.start(desired, optionalHosts);
         stateStore.restore(desired, inherited, probes::resolve);
-        local.apply(desired);
+        try {
+            local.apply(desired); // fills the maps while the verifier still runs, and waits for it only to attach
+        } finally {
+            dataplane.awaitPrograms(); // if the kernel refused a program, report that instead of the failed attach
+        }
         applySettings(settings);
         requireListening();
         statistics.start();

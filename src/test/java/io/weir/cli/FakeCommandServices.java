@@ -86,7 +86,7 @@ public final class FakeCommandServices implements CommandServices {
     @Override
     public Configuration load(Path file) {
         Desired desired = new Desired(List.of(), Settings.DEFAULT);
-        return switch (file.toString()) {
+        return switch (file.toString().replaceFirst("^/service/", "")) {
             case "refused.edn" ->
                 new Configuration(
                         desired, List.of("refused.edn:3: settings.metrics: not yet"), List.of(), List.of(), List::of);

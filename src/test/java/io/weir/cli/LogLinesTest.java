@@ -7,6 +7,8 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.TimeZone;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,6 +37,16 @@ class LogLinesTest {
     void every_line_of_a_journal_message_gets_the_priority_prefix() {
         assertThat(LogLines.withPriority(Level.WARN, "refused: EACCES\n  R1 is no pointer\n\n  processed 3\n"))
                 .isEqualTo("<4>refused: EACCES\n<4>  R1 is no pointer\n\n<4>  processed 3\n");
+    }
+
+    @Test
+    void log_lines_show_the_local_time_including_daylight_saving() {
+        TimeZone zone = TimeZone.getTimeZone("Australia/Adelaide");
+
+        assertThat(LogLines.localTime(Instant.parse("2026-07-01T00:00:01.002Z"), zone))
+                .isEqualTo("09:30:01.002");
+        assertThat(LogLines.localTime(Instant.parse("2026-01-01T00:00:01.002Z"), zone))
+                .isEqualTo("10:30:01.002");
     }
 
     @Test

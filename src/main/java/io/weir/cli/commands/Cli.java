@@ -66,6 +66,11 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
 
     public int run(String... arguments) {
         List<String> args = List.of(arguments);
+        if (args.size() == 3
+                && args.subList(0, 2).equals(List.of("run", "-c"))
+                && args.get(2).matches("/[\\w./-]+")) {
+            return runService(Path.of(args.get(2)));
+        }
         boolean verbose = args.contains("-v") || args.contains("--verbose");
         if (verbose) {
             LogSetup.enableVerbose();
@@ -80,6 +85,17 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
             }
         }
         return commandLine(verbose, commands).execute(reordered);
+    }
+
+    /** Runs the command line of the systemd service without picocli, whose setup delays the start of forwarding. */
+    private int runService(Path config) {
+        services.preload();
+        try {
+            RunCommand.run(services, RunOptions.of(config));
+            return ExitCode.DONE;
+        } catch (InterruptedException | RuntimeException e) {
+            return reportFailure(e, false);
+        }
     }
 
     public Map<String, String> manualPages() {

@@ -61,6 +61,12 @@ final class RunOptions {
             description = "Reload whenever the configuration file changes")
     private boolean watch;
 
+    static RunOptions of(Path config) {
+        RunOptions options = new RunOptions();
+        options.config = config;
+        return options;
+    }
+
     void config(FileArgument argument) {
         config = argument.or(config);
     }

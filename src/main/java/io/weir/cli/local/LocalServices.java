@@ -250,13 +250,8 @@ public final class LocalServices implements CommandServices {
                 AdminServer.requireFiles(admin);
             }
             CarrierThreadWatch.start(new Scheduler()); // never stopped, because it must also run during shutdown
-            // While the node starts, this thread waits for the kernel to zero the BPF maps. Use that time to load the
-            // admin server's classes on another CPU.
-            CompletableFuture<Void> classes = admin.enabled()
-                    ? CompletableFuture.runAsync(
-                            AdminServer::loadClasses,
-                            Thread.ofPlatform().name("weir-warm-up").daemon()::start)
-                    : CompletableFuture.completedFuture(null);
+            CompletableFuture<Void> classes =
+                    WarmUp.duringMapCreation(admin.enabled() ? AdminServer::loadClasses : () -> {});
             Node node = startNode(request);
             classes.exceptionally(_ -> null).join(); // ignore errors: starting the admin server will raise them again
             if (!listWarnings.isEmpty()) {

@@ -172,13 +172,14 @@ public final class Attachments {
         int index = hook.interfaceIndex();
         HostLinks host = HostLinks.read();
         NetworkLink link = link(host, name, index);
-        Attachment chosen =
-                ModeChoice.loadOrFallBack(link, hook.mode(), ModeChoice.of(host, link, hook.mode()), objects);
+        Attachment preferred = ModeChoice.of(host, link, hook.mode());
         boolean isNew = mode(pins, tc, name, index).isEmpty();
         owned.claim(name, index);
         try {
             attachTc(name, index, TcDirection.EGRESS);
             attachTc(name, index, TcDirection.INGRESS);
+            // Wait for the XDP program last, because it takes longest to verify.
+            Attachment chosen = ModeChoice.loadOrFallBack(link, hook.mode(), preferred, objects);
             status.put(name, changeXdp(host, link, hook.mode(), chosen));
             requests.put(name, new Request(hook, Nic.of(host, link)));
             LOG.info("attached to {}", name);

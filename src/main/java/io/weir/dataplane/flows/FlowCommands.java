@@ -6,7 +6,6 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.linux.bpf.BpfMap;
-import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.model.Flow;
 import io.weir.stats.Cursor;
@@ -23,13 +22,13 @@ import java.util.function.ObjIntConsumer;
  */
 public final class FlowCommands implements AutoCloseable {
 
-    private final BpfProgram program;
+    private final BpfObjects objects;
     private final BpfMap state;
     private final MappedArray commands;
 
     /** @param objects the loaded programs, which must outlive this object */
     public FlowCommands(BpfObjects objects) {
-        this.program = objects.program(BpfObjects.FLOW_COMMANDS);
+        this.objects = objects;
         this.state = objects.map(MapShape.SHADOW_STATE);
         this.commands = objects.map(MapShape.FLOW_ORDERS).map();
     }
@@ -100,7 +99,7 @@ public final class FlowCommands implements AutoCloseable {
         if (count < commands.entries()) {
             FlowOrder.WORK.set(commands.value(count), FlowCommandAbi.ORDER_NOTHING);
         }
-        program.run();
+        objects.program(BpfObjects.FLOW_COMMANDS).run();
         MemorySegment.copy(memory, ValueLayout.JAVA_BYTE, 0, bytes, 0, length);
     }
 

@@ -14,7 +14,6 @@ import io.weir.linux.bpf.Btf;
 import io.weir.linux.bpf.KernelTypes;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,6 +25,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,8 +65,8 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
     static final int TIMER_ATTEMPTS = 12;
 
     private final Map<String, BpfMap> maps = new ConcurrentHashMap<>();
-    private final Map<String, CompletableFuture<BpfProgram>> programs = new HashMap<>();
-    private final Map<String, String> loadErrors = new HashMap<>();
+    private final Map<String, CompletableFuture<BpfProgram>> programs = new ConcurrentHashMap<>();
+    private final Map<String, String> loadErrors = new ConcurrentHashMap<>();
     private final ObjectFiles files;
     private final Sizes sizes;
     private boolean isClosed;
@@ -86,7 +86,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         try {
             existing.forEach((name, map) -> objects.maps.put(name, map.duplicate()));
             objects.createMaps(Abi.maps());
-            objects.requiredPrograms().forEach(objects::preload);
+            objects.forwardingPrograms().forEach(objects::preload);
             return objects;
         } catch (RuntimeException e) {
             objects.close();
@@ -94,9 +94,13 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         }
     }
 
-    /** Waits until the required BPF programs are loaded. Throws if the kernel refuses one. */
+    /** Waits until the programs that forwarding needs are loaded. Throws if the kernel refuses one. */
     public void awaitPrograms() {
-        requiredPrograms().forEach(this::program);
+        forwardingPrograms().forEach(this::program);
+    }
+
+    private Stream<String> forwardingPrograms() {
+        return requiredPrograms().stream().filter(program -> !program.equals(FLOW_COMMANDS));
     }
 
     public List<String> requiredPrograms() {
@@ -127,12 +131,14 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
      * @throws KernelException with the verifier's log if the kernel refuses the program
      * @throws IllegalStateException after {@link #close}
      */
-    public synchronized BpfProgram program(String name) {
+    public BpfProgram program(String name) {
+        CompletableFuture<BpfProgram> program = loadAsync(name);
         try {
-            return loadAsync(name).join();
+            return program.join(); // without the lock, so that a slow load does not delay the users of other programs
         } catch (CompletionException e) {
             if (e.getCause() instanceof KernelException) {
-                programs.remove(name); // do not cache the failure, because it may be a temporary lack of memory
+                programs.remove(
+                        name, program); // do not cache the failure, because it may be a temporary lack of memory
             }
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
         }
@@ -144,7 +150,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
      *
      * @throws KernelException if loading fails for another reason, such as lack of memory
      */
-    public synchronized Optional<String> loadError(String name) {
+    public Optional<String> loadError(String name) {
         if (!loadErrors.containsKey(name)) {
             try {
                 program(name);
@@ -158,7 +164,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
     }
 
     /** Starts loading a program in the background. {@link #program} waits for the result. */
-    public synchronized void preload(String name) {
+    public void preload(String name) {
         loadAsync(name);
     }
 
@@ -166,7 +172,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
      * Loads each program on its own thread, so that the kernel verifies programs in parallel. A new thread inherits the
      * caller's Linux capabilities, which a thread from a pool might lack.
      */
-    private CompletableFuture<BpfProgram> loadAsync(String name) {
+    private synchronized CompletableFuture<BpfProgram> loadAsync(String name) {
         if (isClosed) {
             throw new IllegalStateException("cannot load program " + name + ": the data path is closed");
         }
@@ -241,8 +247,23 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
                         BpfObject.open(objectName, patch.apply(files.elf(objectName, arena)), KernelTypes.FILE)) {
             shareWith(object);
             programs(objectName).forEach(program -> object.program(program).autoload(program.equals(name)));
+            if (name.equals(INGRESS) || objectName.equals(XDP_OBJECT)) {
+                awaitEgressOnTwoCpus();
+            }
             object.load();
             return object.program(name).loaded();
+        }
+    }
+
+    /**
+     * The XDP and ingress programs take equally long to verify. With two CPUs, they finish soonest if each has a CPU to
+     * itself, so they wait for the smaller egress program.
+     */
+    private void awaitEgressOnTwoCpus() {
+        boolean usesXdp = programs(XDP_OBJECT).stream().anyMatch(programs::containsKey);
+        CompletableFuture<BpfProgram> egress = programs.get(EGRESS);
+        if (usesXdp && egress != null && Runtime.getRuntime().availableProcessors() == 2) {
+            egress.handle((_, _) -> true).join(); // program() reports a failure
         }
     }
 

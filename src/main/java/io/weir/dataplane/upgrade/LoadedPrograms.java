@@ -82,9 +82,12 @@ public record LoadedPrograms(
                         .forEach(objects::preload);
                 boolean isFirstStart =
                         opened.stream().allMatch(set -> set.maps().isEmpty());
+                if (!isFirstStart || sizes.maxReplicas() > 0) {
+                    objects.preload(BpfObjects.FLOW_COMMANDS); // otherwise there are no flows to copy
+                }
                 if (!isFirstStart) {
                     // Wait for the verifier now. If it rejects a program, the running data path is still untouched.
-                    objects.awaitPrograms();
+                    objects.requiredPrograms().forEach(objects::program);
                 }
                 Attachments attachments = new Attachments(record, options.kind(), objects);
                 try (Takeover takeover = new Takeover(sets, objects, sizes, attachments, options)) {

@@ -48,7 +48,8 @@ public enum RuntimeFile {
 
     public Path path(Path pinPath) {
         String escaped = Pins.canonical(pinPath).toString().substring(1).replace("/", "%2f");
-        return OwnFiles.RUN_DIR.resolve(String.format(Locale.ROOT, pattern, PinLock.pathHash(pinPath), escaped));
+        // With any locale, even Locale.ROOT, formatting a number would load the locale data during the start.
+        return OwnFiles.RUN_DIR.resolve(String.format((Locale) null, pattern, PinLock.pathHash(pinPath), escaped));
     }
 
     public LineFile of(Path pinPath) {

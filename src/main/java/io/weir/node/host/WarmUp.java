@@ -1,20 +1,19 @@
 package io.weir.node.host;
 
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.AbiCheck;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.BpfObject;
 import io.weir.linux.bpf.KernelTypes;
 import io.weir.model.Interrupts;
 import java.lang.invoke.MethodHandles;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.LoggerFactory;
 
-/** Initializes libbpf and the BTF layouts on a background thread, while the main thread parses the configuration. */
+/** Shortens a node's start by initializing libbpf and other slow classes on background threads. */
 public final class WarmUp {
 
-    private final CountDownLatch libbpfLinked = new CountDownLatch(1);
-    private final Thread thread =
-            Thread.ofPlatform().name("weir-warm-up").daemon().unstarted(this::run);
+    private final Thread thread = newThread(WarmUp::linkLibbpf);
 
     public void start() {
         if (thread.getState() == Thread.State.NEW) {
@@ -23,23 +22,38 @@ public final class WarmUp {
     }
 
     /**
-     * Waits until libbpf and the BTF layouts are initialized. Call this before any native call: the classes for native
-     * calls depend on each other, so two threads that initialize them could deadlock.
+     * Waits until libbpf is initialized. Call this before any native call: the classes for native calls depend on each
+     * other, so two threads that initialize them could deadlock.
      */
     public void await() {
         if (thread.isAlive()) {
-            LoggerFactory.getILoggerFactory(); // use the waiting time to start logging
-            Interrupts.await(libbpfLinked::await);
+            // Use the waiting time for work that makes no native calls.
+            initialize(Abi.class);
+            LoggerFactory.getILoggerFactory();
+            Interrupts.await(thread::join);
         }
     }
 
-    private void run() {
-        try {
-            initialize(BpfObject.class, BpfMap.class, AbiCheck.class);
-        } finally {
-            libbpfLinked.countDown();
-        }
-        initialize(KernelTypes.class); // not needed until the main thread has created the maps
+    /**
+     * Prepares what a node needs after it has created its maps, and then runs the task. Call this just before the node
+     * starts, so that another CPU does this work while the kernel zeroes the maps.
+     */
+    public static CompletableFuture<Void> duringMapCreation(Runnable task) {
+        linkLibbpf(); // in case start() was not called; see await() for the risk of a deadlock
+        return CompletableFuture.runAsync(
+                () -> {
+                    initialize(KernelTypes.class, AbiCheck.class);
+                    task.run();
+                },
+                work -> newThread(work).start());
+    }
+
+    private static void linkLibbpf() {
+        initialize(BpfObject.class, BpfMap.class);
+    }
+
+    private static Thread newThread(Runnable work) {
+        return Thread.ofPlatform().name("weir-warm-up").daemon().unstarted(work);
     }
 
     private static void initialize(Class<?>... types) {

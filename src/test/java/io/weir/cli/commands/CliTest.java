@@ -90,6 +90,19 @@ class CliTest {
         assertThat(services.startedConfig).isNull();
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "valid.edn, 1, started",
+        "wrong.edn, 2, wrong.edn:1: wrong",
+        "refused.edn, 2, 'refused.edn:3: settings.metrics: not yet'"
+    })
+    void the_command_line_of_the_service_behaves_like_its_long_form(String file, int exitCode, String message) {
+        assertThat(run("run", "-c", "/service/" + file)).isEqualTo(exitCode);
+        assertThat(run("run", "--config", "/service/" + file)).isEqualTo(exitCode);
+
+        assertThat(err.toString()).isEqualTo(("weir: " + message + "\n").repeat(2));
+    }
+
     /** Combines each top-level option with each subcommand except {@code run}. */
     static Stream<Arguments> optionsBeforeCommands() {
         return commands()
