@@ -62,11 +62,12 @@ static __always_inline bool is_latest_target(int index, const struct persistence
  */
 static __always_inline int stored_target(struct choice *choice, struct persistence *stored)
 {
-	int latest = choice->is_by_client ? slot_target(choice->slice.offset + choice->slot) : -1;
+	const int hashed = choice->is_by_client ? slot_target(choice->slice.offset + choice->slot) : -1;
+	int latest;
 
 	/* Most clients are stored with the target that their hash selects, which saves two searches. */
-	if (is_latest_target(latest, stored))
-		return latest;
+	if (is_latest_target(hashed, stored))
+		return hashed;
 	latest = latest_target(stored);
 	if (latest >= 0 && is_in_list(choice, latest, true))
 		return latest;

@@ -228,6 +228,21 @@ final class PoolRows {
                             setPool(script, PERSISTENT, TARGET, OTHER_TARGET);
                             sendSyn(script, 3, OTHER_TARGET);
                         }),
+                Row.of("a stored client keeps its server, whether or not its hash selects that server", script -> {
+                    Pooling byHash = Pooling.of(Flag.PERSISTENT.bit()).withPersistence(32, 128);
+                    setPool(script, byHash, TARGET);
+                    connect(script, 1, TARGET);
+                    // The hash selects the stored server in one of these two tables, and the other server in the other.
+                    setPool(script, byHash, TARGET, OTHER_TARGET);
+                    sendSyn(script, 2, TARGET);
+                    setPool(script, byHash, OTHER_TARGET, TARGET);
+                    sendSyn(script, 3, TARGET);
+                    script.configure(setup ->
+                            setup.withTargets(Setup.GROUP, OTHER_TARGET).withholding(true, TARGET));
+                    sendSyn(script, 4, TARGET);
+                    setPool(script, byHash, OTHER_TARGET);
+                    sendSyn(script, 5, OTHER_TARGET);
+                }),
                 Row.of(
                         "only a complete handshake stores a client, and its first connections go to one server",
                         script -> {
