@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.bench;
 
+import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.maps.PortIndex;
 import io.weir.stats.Reason;
@@ -76,7 +77,7 @@ final class FullNat implements Part {
             full.installTranslatedFlows(addresses, CONNECTIONS, driver.jiffies());
             for (Packets.Direction direction : List.of(Packets.Direction.TO_TARGET, Packets.Direction.TO_CLIENT)) {
                 boolean isReply = direction == Packets.Direction.TO_CLIENT;
-                for (int flows : List.of(1 << 10, 1 << 17, 1 << 20)) {
+                for (int flows : List.of(1, 1 << 10, 1 << 17, 1 << 20)) {
                     Map<String, InterleavedRunner.Variant> variants = Map.of(
                             NAT,
                                     Packets.establishedVariant(
@@ -111,11 +112,13 @@ final class FullNat implements Part {
 
     /** Describes the ratio that a reply would have if full NAT added nothing but one read of the source port index. */
     private static String memoryLimit(Row replies, int flows) {
-        int indexBytes = new Sizes(CONNECTIONS).portBuckets() * PortIndex.SET_BYTES;
-        // With many flows, several of them share a cache line.
-        int lines = Math.min(flows, Integer.highestOneBit(indexBytes / MemoryLatency.LINE_BYTES));
-        double nanos = MemoryLatency.bpfArrayReadNanos(indexBytes, lines);
-        return "one read of the index takes " + Numbers.format(nanos) + " ns, which alone gives "
+        Sizes sizes = new Sizes(CONNECTIONS);
+        int tableBytes = sizes.buckets() * FlowAbi.FlowBucket.LAYOUT.size();
+        int indexBytes = sizes.portBuckets() * PortIndex.SET_BYTES;
+        // The two tables compete for the CPU's caches and TLB, so the index also slows the read of the flow.
+        double nanos = 2 * MemoryLatency.bpfArrayReadNanos(tableBytes + indexBytes, 2 * flows)
+                - MemoryLatency.bpfArrayReadNanos(tableBytes, flows);
+        return "a second memory read adds " + Numbers.format(nanos) + " ns, which alone gives "
                 + Numbers.format(1 + nanos / replies.median(NAT));
     }
 

@@ -22,7 +22,7 @@ import java.util.Random;
  */
 record MemoryLatency(double nanos, boolean hugePages) {
 
-    static final int LINE_BYTES = 64;
+    private static final int LINE_BYTES = 64;
 
     /** The number of cache lines in the test buffer. They make up 256 MB, far more than the CPU caches hold. */
     private static final int LINES = 1 << 22;
