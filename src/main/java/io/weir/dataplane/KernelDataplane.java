@@ -163,7 +163,11 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     public void apply(Write write) {
         KernelErrors.run(() -> {
             switch (write) {
-                case Write.Attach attach -> host.attach(attach.interfaceName(), attach.hook());
+                case Write.Attach attach -> {
+                    // Enabling IPv6 forwarding drops learned routes for good, so do not do that for a refused program.
+                    objects.awaitPrograms();
+                    host.attach(attach.interfaceName(), attach.hook());
+                }
                 case Write.Detach detach -> host.detach(detach.interfaceName());
                 case Write.PutTarget put -> {
                     tables.apply(put);

@@ -15,6 +15,7 @@ import io.weir.dataplane.upgrade.LoadedPrograms;
 import io.weir.engine.image.Dataplane.Attachment;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
+import io.weir.linux.KernelFile;
 import io.weir.linux.NetworkNamespace;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
@@ -29,9 +30,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Tests how Weir handles an XDP program that the verifier refuses. The test's programs lack a packet bounds check. */
+/** Tests how Weir handles a program that the verifier refuses. The test's programs lack a packet bounds check. */
 @KernelTest
 class RefusedProgramTest {
 
@@ -68,8 +70,39 @@ class RefusedProgramTest {
 
     @Test
     void attaching_in_an_explicit_xdp_mode_fails_if_the_verifier_rejects_the_program() throws Exception {
+        withObject("weir_xdp", unsafeObject, dataplane -> {
+            assertThatThrownBy(() -> dataplane.apply(new Write.Attach("lo", new Image.Hook(1, XdpMode.GENERIC))))
+                    .hasMessageContaining("the kernel refused to load the program weir_xdp_generic")
+                    .hasMessageNotContaining("driver")
+                    .hasStackTraceContaining("invalid access to packet");
+            assertThat(dataplane.read().hooks()).isEmpty();
+        });
+    }
+
+    @Test
+    void a_refused_tc_program_fails_the_attach_before_any_sysctl_is_changed() throws Exception {
+        byte[] unsafeIngress = Clang.compileBpf("""
+                #include "abi/maps.h"
+                SEC("tc") int weir_ingress(struct __sk_buff *c) { return *(char *)(long)c->data; }
+                #define PASSING(name) SEC("tc") int name(struct __sk_buff *c) { return 0; }
+                PASSING(weir_egress)
+                PASSING(weir_wait)
+                PASSING(weir_explain)
+                """);
+
+        withObject("weir_tc", unsafeIngress, dataplane -> {
+            assertThatThrownBy(() -> dataplane.apply(new Write.Attach("lo", new Image.Hook(1, XdpMode.TC))))
+                    .hasStackTraceContaining("invalid access to packet");
+            assertThat(KernelFile.text("/proc/sys/net/ipv4/conf/lo/accept_local"))
+                    .isEqualTo("0");
+            assertThat(dataplane.read().hooks()).isEmpty();
+        });
+    }
+
+    /** Runs the check in a new network namespace, on a data path in which one BPF object is replaced. */
+    private static void withObject(String name, byte[] object, Consumer<KernelDataplane> check) throws Exception {
         Map<String, byte[]> elf = new LinkedHashMap<>(StubPrograms.files().replacements());
-        elf.put("weir_xdp", unsafeObject);
+        elf.put(name, object);
         var options = new LoadedPrograms.Options(
                 new ObjectFiles(ObjectFiles.NAMES, elf), TcHook.Kind.ofKernel(), Set.of(), _ -> {});
         Path pinPath =
@@ -78,12 +111,7 @@ class RefusedProgramTest {
             NetworkNamespace.run(namespaces.create("lb"), () -> {
                 try (KernelDataplane dataplane = KernelDataplane.open(
                         Settings.DEFAULT.withPinPath(pinPath).withMaxConnections(1000), options)) {
-                    assertThatThrownBy(
-                                    () -> dataplane.apply(new Write.Attach("lo", new Image.Hook(1, XdpMode.GENERIC))))
-                            .hasMessageContaining("the kernel refused to load the program weir_xdp_generic")
-                            .hasMessageNotContaining("driver")
-                            .hasStackTraceContaining("invalid access to packet");
-                    assertThat(dataplane.read().hooks()).isEmpty();
+                    check.accept(dataplane);
                 } finally {
                     Detach.everythingUnder(pinPath);
                 }

@@ -178,7 +178,7 @@ public final class Attachments {
         try {
             attachTc(name, index, TcDirection.EGRESS);
             attachTc(name, index, TcDirection.INGRESS);
-            // Wait for the XDP program last, because it takes longest to verify.
+            // Wait for the XDP program last, so that the kernel attaches the TC programs during its verification.
             Attachment chosen = ModeChoice.loadOrFallBack(link, hook.mode(), preferred, objects);
             status.put(name, changeXdp(host, link, hook.mode(), chosen));
             requests.put(name, new Request(hook, Nic.of(host, link)));

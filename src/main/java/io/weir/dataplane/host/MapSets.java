@@ -42,7 +42,7 @@ public record MapSets(Path root) {
     /** Returns the directory of pinned maps that match this build's ABI. */
     public Optional<Path> current() {
         if (Files.isReadable(root) && sets().isEmpty()) {
-            return Optional.empty(); // lets a first start create its maps while another thread computes the hash
+            return Optional.empty(); // a first start creates its maps while another thread computes the ABI hash
         }
         return Stream.of(next(), active()).filter(Files::isDirectory).findFirst();
     }

@@ -134,11 +134,12 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
     public BpfProgram program(String name) {
         CompletableFuture<BpfProgram> program = loadAsync(name);
         try {
-            return program.join(); // without the lock, so that a slow load does not delay the users of other programs
+            // Wait without the lock, so that a slow load does not delay the users of other programs.
+            return program.join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof KernelException) {
-                programs.remove(
-                        name, program); // do not cache the failure, because it may be a temporary lack of memory
+                // Do not cache the failure, because it may be a temporary lack of memory.
+                programs.remove(name, program);
             }
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
         }
@@ -256,8 +257,8 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
     }
 
     /**
-     * The XDP and ingress programs take equally long to verify. With two CPUs, they finish soonest if each has a CPU to
-     * itself, so they wait for the smaller egress program.
+     * The XDP and ingress programs take about equally long to verify. With two CPUs, they finish soonest if each has a
+     * CPU to itself, so they wait for the smaller egress program.
      */
     private void awaitEgressOnTwoCpus() {
         boolean usesXdp = programs(XDP_OBJECT).stream().anyMatch(programs::containsKey);

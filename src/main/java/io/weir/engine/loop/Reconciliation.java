@@ -37,7 +37,7 @@ final class Reconciliation {
     private static final int MAX_COMMANDS_PER_BATCH = 256;
 
     private static final String POSTPONED =
-            "some groups, such as one of proxy '%s', keep their old weights until there is room for their new Maglev tables;"
+            "some groups, including a group of proxy '%s', keep their old weights until there is room for their new Maglev tables;"
                     + " if this lasts, write fewer groups, or give more of them the same targets and weights";
 
     private final Dataplane dataplane;

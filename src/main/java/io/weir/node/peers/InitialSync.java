@@ -27,7 +27,7 @@ public final class InitialSync {
      * for two takeover attempts.
      */
     private static final Duration ORPHAN_TIMEOUT =
-            Replication.LEAVE_GRACE.plus(Replication.LEAVE_GRACE).plus(STALL_TIMEOUT);
+            Replication.LEAVE_GRACE.multipliedBy(2).plus(STALL_TIMEOUT);
 
     private final LongSupplier nanoClock;
     private final Supplier<Optional<String>> exclusion;

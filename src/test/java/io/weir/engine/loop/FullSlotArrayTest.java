@@ -52,7 +52,7 @@ class FullSlotArrayTest {
     void a_failed_target_is_removed_from_all_groups_in_several_steps() {
         reportHealth(HealthTrack.Status.UNHEALTHY);
         assertThat(fixture.engine.snapshot().lastError().orElseThrow())
-                .contains("such as one of proxy 'web', keep their old weights");
+                .contains("including a group of proxy 'web', keep their old weights");
 
         advanceUntilUnused(SHARED);
     }
