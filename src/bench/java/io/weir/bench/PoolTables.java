@@ -43,7 +43,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         MAX_CONNECTIONS("max-connections", 0),
         RETRIES("retries", 0),
         STORED("stored persistence", Flag.STORED.bit() | Flag.PERSISTENT.bit()),
-        /** As before any change of the group: each client is stored with the target that its hash selects. */
+        /** Each client is stored with the target that its hash selects, as in a group that never changed. */
         STORED_AS_HASHED("stored as hashed", STORED.flags),
         FEW_DENIED("deny 10", Flag.ACCESS.bit()),
         MANY_DENIED("deny 100,000", Flag.ACCESS.bit());

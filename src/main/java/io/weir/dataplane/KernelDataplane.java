@@ -164,7 +164,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(() -> {
             switch (write) {
                 case Write.Attach attach -> {
-                    // Enabling IPv6 forwarding drops learned routes for good, so do not do that for a refused program.
+                    // Enabling IPv6 forwarding drops learned routes permanently, so verify the TC programs first.
                     objects.awaitPrograms();
                     host.attach(attach.interfaceName(), attach.hook());
                 }

@@ -91,8 +91,10 @@ class RefusedProgramTest {
                 """);
 
         withObject("weir_tc", unsafeIngress, dataplane -> {
+            String forwarding = KernelFile.text("/proc/sys/net/ipv4/conf/lo/forwarding");
             assertThatThrownBy(() -> dataplane.apply(new Write.Attach("lo", new Image.Hook(1, XdpMode.TC))))
                     .hasStackTraceContaining("invalid access to packet");
+            assertThat(KernelFile.text("/proc/sys/net/ipv4/conf/lo/forwarding")).isEqualTo(forwarding);
             assertThat(KernelFile.text("/proc/sys/net/ipv4/conf/lo/accept_local"))
                     .isEqualTo("0");
             assertThat(dataplane.read().hooks()).isEmpty();

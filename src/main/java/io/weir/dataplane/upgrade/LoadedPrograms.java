@@ -83,7 +83,7 @@ public record LoadedPrograms(
                 boolean isFirstStart =
                         opened.stream().allMatch(set -> set.maps().isEmpty());
                 if (!isFirstStart || sizes.maxReplicas() > 0) {
-                    objects.preload(BpfObjects.FLOW_COMMANDS); // a new node without peers loads it on first use
+                    objects.preload(BpfObjects.FLOW_COMMANDS); // migration and replication need it at once
                 }
                 if (!isFirstStart) {
                     // Wait for the verifier now. If it rejects a program, the running data path is still untouched.
