@@ -116,7 +116,10 @@ public final class Daemon implements Configurations, AutoCloseable {
         source.filter(_ -> request.watch()).ifPresent(this::reloadIfChanged);
     }
 
-    /** Waits for the first health checks, then notifies systemd. Another thread may stop the node during the wait. */
+    /**
+     * Waits for the first health checks, then notifies systemd. Meanwhile, logs the host settings that block traffic.
+     * Another thread may stop the node during the wait.
+     */
     public void awaitReady() {
         Thread.ofVirtual()
                 .name("weir-obstacles")

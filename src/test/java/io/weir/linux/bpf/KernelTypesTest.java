@@ -82,7 +82,7 @@ class KernelTypesTest {
             }
         }
 
-        assertThat(Pattern.compile("BPF_CORE_\\w+\\([^)]*|bpf_core_\\w+\\([^,)]*|preserve_\\w+")
+        assertThat(Pattern.compile("BPF_CORE_\\w+\\([^)]*|(?i)bpf_core_\\w+\\([^,)]*|preserve_\\w+")
                         .matcher(sources)
                         .results()
                         .map(match -> match.group()))
