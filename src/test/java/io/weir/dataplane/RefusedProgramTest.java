@@ -101,6 +101,23 @@ class RefusedProgramTest {
         });
     }
 
+    @Test
+    void a_refused_flow_command_program_fails_the_load_with_replication_and_otherwise_its_first_use() {
+        byte[] unsafeCommands = Clang.compileBpf("""
+                #include "abi/maps.h"
+                SEC("tc") int weir_order(struct __sk_buff *c) { return *(char *)(long)c->data; }
+                """);
+        ObjectFiles files = new ObjectFiles(List.of("weir_order"), Map.of("weir_order", unsafeCommands));
+
+        assertThatThrownBy(() -> LoadedObjects.load(files, new Sizes(1000, false, 1000), Map.of())
+                        .close())
+                .hasStackTraceContaining("invalid access to packet");
+        try (BpfObjects objects = LoadedObjects.load(files, new Sizes(1000), Map.of())) {
+            assertThatThrownBy(() -> objects.program(BpfObjects.FLOW_COMMANDS))
+                    .hasStackTraceContaining("invalid access to packet");
+        }
+    }
+
     /** Runs the check in a new network namespace, on a data path in which one BPF object is replaced. */
     private static void withObject(String name, byte[] object, Consumer<KernelDataplane> check) throws Exception {
         Map<String, byte[]> elf = new LinkedHashMap<>(StubPrograms.files().replacements());

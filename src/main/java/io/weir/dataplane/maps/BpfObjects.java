@@ -86,7 +86,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         try {
             existing.forEach((name, map) -> objects.maps.put(name, map.duplicate()));
             objects.createMaps(Abi.maps());
-            objects.forwardingPrograms().forEach(objects::preload);
+            objects.startupPrograms().forEach(objects::preload);
             return objects;
         } catch (RuntimeException e) {
             objects.close();
@@ -94,13 +94,13 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         }
     }
 
-    /** Waits until the programs that forwarding needs are loaded. Throws if the kernel refuses one. */
+    /** Waits until the programs for forwarding and replication are loaded. Throws if the kernel refuses one. */
     public void awaitPrograms() {
-        forwardingPrograms().forEach(this::program);
+        startupPrograms().forEach(this::program);
     }
 
-    private Stream<String> forwardingPrograms() {
-        return requiredPrograms().stream().filter(program -> !program.equals(FLOW_COMMANDS));
+    private Stream<String> startupPrograms() {
+        return requiredPrograms().stream().filter(program -> sizes.maxReplicas() > 0 || !program.equals(FLOW_COMMANDS));
     }
 
     public List<String> requiredPrograms() {

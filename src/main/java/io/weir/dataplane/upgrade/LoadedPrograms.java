@@ -82,10 +82,8 @@ public record LoadedPrograms(
                         .forEach(objects::preload);
                 boolean isFirstStart =
                         opened.stream().allMatch(set -> set.maps().isEmpty());
-                if (!isFirstStart || sizes.maxReplicas() > 0) {
-                    objects.preload(BpfObjects.FLOW_COMMANDS); // migration and replication need it at once
-                }
                 if (!isFirstStart) {
+                    objects.preload(BpfObjects.FLOW_COMMANDS); // a migration needs it to copy the flows
                     // Wait for the verifier now. If it rejects a program, the running data path is still untouched.
                     objects.requiredPrograms().forEach(objects::program);
                 }
