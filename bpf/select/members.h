@@ -11,7 +11,7 @@
  * 1. the number of active targets, and the number of draining targets
  * 2. the active targets, sorted by index
  * 3. the draining targets, sorted by index
- * 4. the weights of the active targets, if there is space
+ * 4. the weights of the active targets, if there is space; all 0 if they are equal
  *
  * A list needs no pointer: its offset, in 16-bit units, is the index of the Maglev table's first slot divided by
  * MEMBERS_SHARE, rounded up.
@@ -84,6 +84,12 @@ static __always_inline struct member_list member_list_of(struct group slice)
 		.draining = draining,
 		.has_weights = list + 2 + 2 * active + draining <= (slice.offset + slice.size) / MEMBERS_SHARE,
 	};
+}
+
+/* Whether the active targets count as equally weighted. They also do if the list had no space for their weights. */
+static __always_inline bool has_equal_weights(const struct member_list *list)
+{
+	return !list->has_weights || member_word(list->first + list->active + list->draining) == 0;
 }
 
 /* A binary search. It chooses the half without a branch, which the CPU would mispredict half of the time. */

@@ -40,6 +40,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         NONE("none", 0),
         ROUND_ROBIN("round robin", Flag.ROUND_ROBIN.bit()),
         LEAST_CONNECTIONS("least connections", Flag.LEAST.bit()),
+        LEAST_WEIGHTED("least, weighted", Flag.LEAST.bit()),
         MAX_CONNECTIONS("max-connections", 0),
         RETRIES("retries", 0),
         STORED("stored persistence", Flag.STORED.bit() | Flag.PERSISTENT.bit()),
@@ -56,6 +57,10 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
             this.flags = flags;
         }
 
+        boolean isLeastConnections() {
+            return (flags & Flag.LEAST.bit()) != 0;
+        }
+
         boolean isStored() {
             return (flags & Flag.STORED.bit()) != 0;
         }
@@ -64,7 +69,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
     /** Writes a TCP listener with the given balancing option to the BPF maps. The mode is NAT or full NAT. */
     void write(Option option, Mode mode) {
         try (Arena arena = Arena.ofConfined()) {
-            writeTargets();
+            writeTargets(option == Option.LEAST_WEIGHTED);
             writeListener(option, mode, arena);
             switch (option) {
                 case MAX_CONNECTIONS -> writeLimits();
@@ -79,7 +84,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
 
     /** Writes a TCP and a UDP listener in the given forwarding mode. The UDP listener has {@code :per-datagram}. */
     void writePerDatagram(Mode mode) {
-        writeTargets();
+        writeTargets(false);
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment service = ServiceAbi.Service.LAYOUT.allocate(arena);
             int flags = applyMode(mode, service);
@@ -102,7 +107,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         return flags;
     }
 
-    private void writeTargets() {
+    private void writeTargets(boolean isWeighted) {
         try (MappedArray slots = tables.map(MapShape.SLOTS).map();
                 MappedArray members = tables.map(MapShape.MEMBERS).map();
                 MappedArray groups = tables.map(MapShape.GROUPS).map()) {
@@ -110,7 +115,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
             for (int n = 0; n < TARGETS; n++) {
                 tables.writeEndpoint(FIRST_TARGET + n, ADDRESSES, Addresses.TARGET_PORT + n);
                 members.writeShorts(2 + n, (short) (FIRST_TARGET + n));
-                members.writeShorts(2 + TARGETS + n, (short) 1);
+                members.writeShorts(2 + TARGETS + n, (short) (isWeighted ? 1 + n % 2 : 0)); // see MemberLists
             }
             for (int slot = 0; slot < SLOTS; slot++) {
                 slots.writeShorts(slot, (short) (FIRST_TARGET + slot % TARGETS));

@@ -61,7 +61,12 @@ final class Pools implements Part {
                             driver,
                             wire,
                             Mode.FULL_NAT,
-                            EnumSet.of(Option.NONE, Option.LEAST_CONNECTIONS, Option.STORED, Option.STORED_AS_HASHED),
+                            EnumSet.of(
+                                    Option.NONE,
+                                    Option.LEAST_CONNECTIONS,
+                                    Option.LEAST_WEIGHTED,
+                                    Option.STORED,
+                                    Option.STORED_AS_HASHED),
                             effort,
                             rows);
                 }
@@ -98,7 +103,7 @@ final class Pools implements Part {
                 Row row = new InterleavedRunner(driver, effort).measure(name, variants, Packets.XDP_REDIRECT);
                 for (Option option : options) {
                     if (option != Option.NONE) {
-                        double maxRatio = option == Option.LEAST_CONNECTIONS || option.isStored() ? 1.25 : 1.1;
+                        double maxRatio = option.isLeastConnections() || option.isStored() ? 1.25 : 1.1;
                         row = row.withGoal(Goal.atMost(
                                 option.label + " / none", row.ratio(option.label, Option.NONE.label), maxRatio));
                     }

@@ -40,7 +40,7 @@ class PoolModelTest extends PacketNamespaceTest {
     @Test
     void each_connection_goes_to_one_of_the_targets_that_the_model_predicts() {
         withDataPath(Row.DEFAULT_CAPACITY, path -> {
-            Seed.runCases(160, random -> new Simulation(path, random).run());
+            Seed.runCases(240, random -> new Simulation(path, random).run());
         });
     }
 
@@ -67,8 +67,9 @@ class PoolModelTest extends PacketNamespaceTest {
                     List.of(0, Flag.ROUND_ROBIN.bit(), Flag.LEAST.bit()).get(random.nextInt(3));
             this.isPersistent = random.nextInt(3) == 0;
             boolean isLimited = random.nextBoolean();
+            int maxWeight = random.nextInt(3) == 0 ? 1 : 3; // equal weights have their own search
             for (Role target : TARGETS) {
-                rotation.addAll(Collections.nCopies(1 + random.nextInt(3), target));
+                rotation.addAll(Collections.nCopies(1 + random.nextInt(maxWeight), target));
                 if (isLimited) {
                     limits.put(target, 1 + random.nextInt(8));
                 }

@@ -74,25 +74,9 @@ final class PoolRows {
                             resetFromTarget(script, 2, TARGET);
                             sendSyn(script, 6, TARGET);
                         }),
-                Row.of("least connections finds the idle target at each position of a pool of 20", script -> {
-                    setPool(script, LEAST_CONNECTIONS, TARGET);
-                    int idleTarget = Setup.index(TARGET, script.family());
-                    for (int position = 0; position < 20; position++) {
-                        // Build a pool of 20 consecutive targets, with the idle target at index "position".
-                        int first = idleTarget - position;
-                        List<Integer> slots = IntStream.range(0, 1000)
-                                .mapToObj(slot -> first + slot % 20)
-                                .toList();
-                        script.configure(setup -> setup.withSlots(new Slice(Setup.GROUP, script.family()), slots));
-                        try (MappedArray loads =
-                                script.path().objects().map(MapShape.LOADS).map()) {
-                            for (int index : slots.subList(0, 20)) {
-                                loads.writeInt(index, PoolAbi.Load.ACTIVE.offset(), index == idleTarget ? 0 : 100);
-                            }
-                        }
-                        sendSyn(script, 1 + position, TARGET);
-                    }
-                }),
+                findsIdleTarget("with equal weights", 20, 1000),
+                findsIdleTarget("with equal weights", 18, 900),
+                findsIdleTarget("with different weights", 20, 1010),
                 Row.of("a proxy's own timeout for UDP ends a flow that was not answered", script -> {
                     setPool(
                             script,
@@ -105,6 +89,31 @@ final class PoolRows {
                     script.advanceTime(7);
                     script.fromClient(datagram).sent(script.forwarded(datagram, OTHER_TARGET));
                 }));
+    }
+
+    /** The targets take the slots in turn, so their weights are equal if {@code targets} divides {@code slotCount}. */
+    private static Row findsIdleTarget(String kind, int targets, int slotCount) {
+        return Row.of(
+                "least connections finds the idle target at each position of a pool of " + targets + " " + kind,
+                script -> {
+                    setPool(script, LEAST_CONNECTIONS, TARGET);
+                    int idleTarget = Setup.index(TARGET, script.family());
+                    for (int position = 0; position < targets; position++) {
+                        // Build a pool of consecutive targets, with the idle target at index "position".
+                        int first = idleTarget - position;
+                        List<Integer> slots = IntStream.range(0, slotCount)
+                                .mapToObj(slot -> first + slot % targets)
+                                .toList();
+                        script.configure(setup -> setup.withSlots(new Slice(Setup.GROUP, script.family()), slots));
+                        try (MappedArray loads =
+                                script.path().objects().map(MapShape.LOADS).map()) {
+                            for (int index : slots.subList(0, targets)) {
+                                loads.writeInt(index, PoolAbi.Load.ACTIVE.offset(), index == idleTarget ? 0 : 100);
+                            }
+                        }
+                        sendSyn(script, 1 + position, TARGET);
+                    }
+                });
     }
 
     private static List<Row> limits() {

@@ -240,7 +240,11 @@ final class SetupWriter implements AutoCloseable {
                 List<Integer> memberList = new ArrayList<>(List.of(active.size(), draining.size()));
                 memberList.addAll(active);
                 memberList.addAll(draining);
-                active.forEach(target -> memberList.add(Collections.frequency(slots, target)));
+                List<Integer> weights = active.stream()
+                        .map(target -> Collections.frequency(slots, target))
+                        .toList();
+                memberList.addAll(
+                        weights.stream().distinct().count() == 1 ? Collections.nCopies(active.size(), 0) : weights);
                 for (int i = 0; i < memberList.size(); i++) {
                     members.writeShorts(
                             Math.ceilDiv(offset, 16) + i, memberList.get(i).shortValue());

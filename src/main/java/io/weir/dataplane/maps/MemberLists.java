@@ -81,16 +81,23 @@ final class MemberLists implements AutoCloseable {
         return Arrays.copyOf(targets, found);
     }
 
-    /** Converts the targets' Maglev slot counts to 16-bit weights, and clears {@link #counts}. */
+    /**
+     * Converts the targets' Maglev slot counts to 16-bit weights, and clears {@link #counts}. Returns zeros for equal
+     * weights. Every version of the data path reads a weight of 0 as 1.
+     */
     private short[] takeWeights(int[] targets) {
+        int minCount = Integer.MAX_VALUE;
         int maxCount = 0;
         for (int target : targets) {
+            minCount = Math.min(minCount, counts[target]);
             maxCount = Math.max(maxCount, counts[target]);
         }
+        // A table's size is prime, so some targets get one slot more than others of the same weight.
+        boolean areEqual = maxCount - minCount <= 1;
         int divisor = Math.ceilDiv(maxCount, UNLISTED);
         short[] weights = new short[targets.length];
         for (int i = 0; i < targets.length; i++) {
-            weights[i] = (short) Math.ceilDiv(counts[targets[i]], divisor);
+            weights[i] = areEqual ? 0 : (short) Math.ceilDiv(counts[targets[i]], divisor);
             counts[targets[i]] = 0;
         }
         return weights;
