@@ -164,7 +164,7 @@ public final class AdminServer implements AutoCloseable {
     public static List<String> fileErrors(AdminApi settings) {
         List<String> errors = new ArrayList<>();
         for (Runnable requirement : List.<Runnable>of(
-                () -> settings.apiKeyFile().ifPresent(ApiKeys::read),
+                () -> requireFullKey(settings),
                 () -> settings.readOnlyKeyFile().ifPresent(ApiKeys::read),
                 () -> requireKeys(settings),
                 () -> requireCertificate(settings))) {
@@ -175,6 +175,10 @@ public final class AdminServer implements AutoCloseable {
             }
         }
         return errors.stream().distinct().toList();
+    }
+
+    public static void requireFullKey(AdminApi settings) {
+        settings.apiKeyFile().ifPresent(ApiKeys::read);
     }
 
     public static void requireKeys(AdminApi settings) {

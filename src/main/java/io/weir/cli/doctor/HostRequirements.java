@@ -155,7 +155,9 @@ public final class HostRequirements {
         Cluster cluster = desired.settings().control().cluster();
         Map<String, String> errors = new TreeMap<>();
         if (admin.enabled()) {
-            String key = admin.apiKeyFile().isPresent() ? "api-key-file" : "read-only-key-file";
+            boolean isFullKeyUnusable = errorOf(UnusableFileException.class, () -> AdminServer.requireFullKey(admin))
+                    .isPresent();
+            String key = isFullKeyUnusable ? "api-key-file" : "read-only-key-file";
             errorOf(UnusableFileException.class, () -> AdminServer.requireKeys(admin))
                     .ifPresent(error -> errors.put("settings.admin-api." + key, error));
             errorOf(UnusableFileException.class, () -> AdminServer.requireCertificate(admin))

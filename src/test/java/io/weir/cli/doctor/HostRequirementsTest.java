@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.config.ConfigFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class HostRequirementsTest {
 
@@ -49,7 +52,7 @@ class HostRequirementsTest {
         Path logs = Files.createDirectory(directory.resolve("logs"));
         String settings = ":access-log {:enabled %s :path \"" + logs.resolve("access.log") + "\"}";
         assertThat(missingRequirements("\"lo\"", settings.formatted(true))).noneMatch(line -> line.contains("logs"));
-        Files.setPosixFilePermissions(logs, java.nio.file.attribute.PosixFilePermissions.fromString("rwxrwxrwx"));
+        Files.setPosixFilePermissions(logs, PosixFilePermissions.fromString("rwxrwxrwx"));
         assertThat(missingRequirements("\"lo\"", settings.formatted(true)))
                 .anyMatch(line -> line.startsWith("other users may write to the directory " + logs));
         assertThat(missingRequirements("\"lo\"", settings.formatted(false))).noneMatch(line -> line.contains("logs"));
@@ -64,7 +67,7 @@ class HostRequirementsTest {
         assertThat(missingRequirements("\"lo\"", apiSettings.formatted(false)))
                 .noneMatch(line -> line.contains("key file"));
         Files.writeString(key, "0123456789\n");
-        Files.setPosixFilePermissions(key, java.nio.file.attribute.PosixFilePermissions.fromString("rw-r-----"));
+        Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-r-----"));
         assertThat(missingRequirements("\"lo\"", apiSettings.formatted(true)))
                 .noneMatch(line -> line.contains("key file"));
         String certificate = directory.resolve("cert.pem").toString();
@@ -79,7 +82,7 @@ class HostRequirementsTest {
         Path fullKey = Files.writeString(directory.resolve("full"), "0123456789\n");
         Path readOnlyKey = Files.writeString(directory.resolve("read-only"), "9876543210\n");
         for (Path key : List.of(fullKey, readOnlyKey)) {
-            Files.setPosixFilePermissions(key, java.nio.file.attribute.PosixFilePermissions.fromString("rw-r--r--"));
+            Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-r--r--"));
         }
         assertThat(missingRequirements(
                         "\"lo\"",
@@ -89,6 +92,27 @@ class HostRequirementsTest {
                 .containsExactly(
                         "the key file " + fullKey + " can be read by everyone: chmod o= " + fullKey,
                         "the key file " + readOnlyKey + " can be read by everyone: chmod o= " + readOnlyKey);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "short, 9876543210, api-key-file",
+        "0123456789, short, read-only-key-file",
+        "0123456789, 0123456789, read-only-key-file"
+    })
+    void an_unusable_key_file_is_reported_at_its_own_setting(String full, String readOnly, String setting)
+            throws Exception {
+        Path fullKey = Files.writeString(directory.resolve("full"), full);
+        Path readOnlyKey = Files.writeString(directory.resolve("read-only"), readOnly);
+        for (Path key : List.of(fullKey, readOnlyKey)) {
+            Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-------"));
+        }
+        String text = """
+                {:proxies [] :settings {:admin-api {:enabled true :api-key-file "%s" :read-only-key-file "%s"}}}
+                """.formatted(fullKey, readOnlyKey);
+
+        assertThat(HostRequirements.unusableFiles(ConfigFile.parse(text, "web.edn")))
+                .containsOnlyKeys("settings.admin-api." + setting);
     }
 
     @Test
@@ -101,10 +125,10 @@ class HostRequirementsTest {
         assertThat(missingRequirements("\"lo\"", clusterSettings.formatted(false)))
                 .noneMatch(line -> line.contains("keyring"));
         Files.writeString(keyring, "00".repeat(32));
-        Files.setPosixFilePermissions(keyring, java.nio.file.attribute.PosixFilePermissions.fromString("rw-r--r--"));
+        Files.setPosixFilePermissions(keyring, PosixFilePermissions.fromString("rw-r--r--"));
         assertThat(missingRequirements("\"lo\"", clusterSettings.formatted(true)))
                 .anyMatch(line -> line.contains("is open to everyone: chmod o= " + keyring));
-        Files.setPosixFilePermissions(keyring, java.nio.file.attribute.PosixFilePermissions.fromString("rw-r-----"));
+        Files.setPosixFilePermissions(keyring, PosixFilePermissions.fromString("rw-r-----"));
         assertThat(missingRequirements("\"lo\"", clusterSettings.formatted(true)))
                 .noneMatch(line -> line.contains("keyring"));
     }
