@@ -24,7 +24,7 @@ record_classes() {
         { ! can_run_node || record_node; }; then
         merge_class_lists "$TRAINING"/*.classes >"$TARGET/archive.classes" &&
             merge_class_lists "$TRAINING"/*-command.classes >"$TARGET/commands.classes" &&
-            merge_class_lists "$TRAINING"/{check*,run}.classes >"$TARGET/node.classes" && status=0
+            merge_class_lists "$TRAINING"/{check*,run*}.classes >"$TARGET/node.classes" && status=0
     fi
     rm -r "$TRAINING"
     return "$status"
@@ -44,13 +44,19 @@ dump_archive() {
 write_training_files() {
     (umask 077 && head -c 32 /dev/urandom | base64 >"$TRAINING/keyring")
     printf '%s\n' 'listen web' 'bind :80' 'server a 10.0.0.1:80 check' >"$TRAINING/haproxy.cfg"
-    cat >"$TRAINING/weir.edn" <<-EDN
+    training_config "$PINS" ':node-id "training" :bind-address "10.0.0.254"' >"$TRAINING/weir.edn"
+    training_config "$PINS-peer" ':node-id "peer" :bind-address "10.0.1.2" :seeds ["10.0.0.254:7946"]' >"$TRAINING/peer.edn"
+}
+
+# Arguments: a node's pin path, and its own cluster settings.
+training_config() {
+    cat <<-EDN
 	{:proxies [{:name "web" :listen {:interfaces ["front"] :address "192.0.2.80" :port 80}
 	            :default-target [{:ip "10.0.0.1" :port 80 :weight 50} {:ip "10.0.0.2" :port 80 :weight 50}]}
 	           {:name "checked" :mode :full-nat :listen {:interfaces ["front"] :address "192.0.2.80" :port 81}
 	            :health-check {:type :http :path "/health"} :default-target {:ip "10.0.0.254" :port 9090}}]
-	 :settings {:pin-path "$PINS" :xdp-mode :generic :admin-api {:enabled true} :metrics {:enabled true}
-	            :cluster {:enabled true :node-id "training" :bind-address "10.0.0.254" :keyring-file "$TRAINING/keyring"}}}
+	 :settings {:pin-path "$1" :xdp-mode :generic :admin-api {:enabled true} :metrics {:enabled true}
+	            :cluster {:enabled true $2 :keyring-file "$TRAINING/keyring"}}}
 	EDN
 }
 
@@ -69,20 +75,50 @@ record_node() {
         exec "$@"' - "${TRAINED[@]}" -XX:DumpLoadedClassList="$TRAINING/run.classes" io.weir.Main run -c "$TRAINING/weir.edn" \
         >>"$TARGET/training.log" 2>&1 9>&- &
     NODE=$!
-    await_trained_node && record_command status && record_command top --interval 0.1 && record_command reload &&
+    await_log_line "$NODE" "$TARGET/training.log" " ready: " && record_peer &&
+        record_command status && record_command top --interval 0.1 && record_command reload &&
         record_command reload --pin-path "$PINS" || status=1
-    kill -TERM "$NODE" 2>/dev/null || true
-    wait "$NODE" || true
-    NODE=
-    # Run "weir detach" in a new network namespace. In the host's namespace, it could see the VIPs of a real node and refuse to detach.
-    TRAINED=(unshare --net "${TRAINED[@]}")
-    record_command detach --pin-path "$PINS" && return "$status"
+    stop_trained_node "$NODE" "$PINS" && return "$status"
 }
 
-await_trained_node() {
+# Stops a node and removes its data path. Arguments: the node's process id and its pin path.
+stop_trained_node() {
+    local NODE='' TRAINED=("${TRAINED[@]}") namespace=/proc/$1/ns/net
+    # "weir detach" must run in the node's network namespace if that still exists, and closing TCP sockets can keep it alive. It must
+    # never run in the host's namespace, where a real node may be running.
+    if [[ -e $namespace ]]; then
+        TRAINED=(nsenter --net=/proc/self/fd/8 "${TRAINED[@]}")
+    else
+        TRAINED=(unshare --net "${TRAINED[@]}") namespace=/dev/null
+    fi
+    {
+        kill -TERM "$1" 2>/dev/null || true
+        wait "$1" || true
+        record_command detach --force --pin-path "$2"
+    } 8<"$namespace"
+}
+
+# Lets a second node join the first and leave again, to record the classes for cluster links and replication.
+record_peer() {
+    local peer status=0
+    # shellcheck disable=SC2016 # the inner shell expands $1, which is the first node's process id
+    unshare --net sh -ec 'ip link add front type veth peer name peer netns "$1"
+        nsenter --target "$1" --net sh -ec "ip address add 10.0.1.1/24 dev peer; ip link set peer up"
+        ip address add 10.0.1.2/24 dev front; ip link set lo up; ip link set front up; ip route add default via 10.0.1.1
+        shift; exec "$@"' - "$NODE" "${TRAINED[@]}" -XX:DumpLoadedClassList="$TRAINING/run-peer.classes" io.weir.Main \
+        run -c "$TRAINING/peer.edn" >"$TRAINING/peer.log" 2>&1 9>&- &
+    peer=$!
+    await_log_line "$peer" "$TRAINING/peer.log" "this host is ready" || status=1
+    stop_trained_node "$peer" "$PINS-peer" || status=1
+    sed 's/^/peer: /' "$TRAINING/peer.log" >>"$TARGET/training.log"
+    return "$status"
+}
+
+# Arguments: a process id, its log file, and the text to wait for. Fails if the process exits, or after a minute.
+await_log_line() {
     local tries=0
-    until grep -qs " ready: " "$TARGET/training.log"; do
-        if ! kill -0 "$NODE" 2>/dev/null || ((tries++ >= 600)); then
+    until grep -qsF "$3" "$2"; do
+        if ! kill -0 "$1" 2>/dev/null || ((tries++ >= 600)); then
             return 1
         fi
         sleep 0.1

@@ -38,6 +38,7 @@ import io.weir.node.host.CarrierThreadWatch;
 import io.weir.node.host.Finding;
 import io.weir.node.host.HostProblems;
 import io.weir.node.host.WarmUp;
+import io.weir.node.peers.ClusterService;
 import io.weir.node.peers.StoredRevisions;
 import io.weir.node.reload.NodeFile;
 import io.weir.node.reload.NodeRecord;
@@ -250,10 +251,14 @@ public final class LocalServices implements CommandServices {
                 AdminServer.requireFiles(admin);
             }
             CarrierThreadWatch.start(new Scheduler()); // never stopped, because it must also run during shutdown
-            CompletableFuture<Void> classes =
-                    WarmUp.duringMapCreation(admin.enabled() ? AdminServer::loadClasses : () -> {});
+            CompletableFuture<Void> classes = WarmUp.duringMapCreation(() -> {
+                if (admin.enabled()) {
+                    AdminServer.loadClasses();
+                }
+                ClusterService.warmUp(desired.settings().control().cluster());
+            });
             Node node = startNode(request);
-            classes.exceptionally(_ -> null).join(); // ignore errors: starting the admin server will raise them again
+            classes.exceptionally(_ -> null).join(); // ignore errors: the first real use will raise them again
             if (!listWarnings.isEmpty()) {
                 node.reloads().failed(ReloadCounts.Result.REFUSED, listWarnings);
             }

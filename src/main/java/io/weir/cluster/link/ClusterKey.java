@@ -8,6 +8,7 @@ import javax.crypto.Mac;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.HKDFParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
 
 /** A secret key that all nodes share. Its id can be published, because the id does not reveal the secret. */
 final class ClusterKey {
@@ -22,21 +23,30 @@ final class ClusterKey {
     private static final byte[] EMPTY = new byte[0];
 
     private final SecretKey secret;
-    private final SecretKey hmacKey;
-    private final long id;
+    /** Derived on first use, because initializing Java's cryptography would delay a node's start. */
+    private @Nullable Derived derived;
+
+    private record Derived(long id, SecretKey hmacKey) {}
 
     ClusterKey(byte[] secret) {
         this.secret = new SecretKeySpec(secret, "Generic");
-        this.id = ByteBuffer.wrap(derive(EMPTY, EMPTY, ID_LABEL).getEncoded()).getLong();
-        this.hmacKey = derive(EMPTY, EMPTY, HMAC_LABEL);
+    }
+
+    private synchronized Derived derived() {
+        if (derived == null) {
+            long id =
+                    ByteBuffer.wrap(derive(EMPTY, EMPTY, ID_LABEL).getEncoded()).getLong();
+            derived = new Derived(id, derive(EMPTY, EMPTY, HMAC_LABEL));
+        }
+        return derived;
     }
 
     long id() {
-        return id;
+        return derived().id();
     }
 
     String name() {
-        return "%016x".formatted(id);
+        return "%016x".formatted(id());
     }
 
     /** Derives a key (RFC 5869). {@code extraSecret} is the result of a key exchange, or empty. */
@@ -54,7 +64,7 @@ final class ClusterKey {
     byte[] tag(byte[] purpose, byte[] hash) {
         try {
             Mac mac = Mac.getInstance(HMAC);
-            mac.init(hmacKey);
+            mac.init(derived().hmacKey());
             mac.update(purpose);
             return mac.doFinal(hash);
         } catch (GeneralSecurityException e) {

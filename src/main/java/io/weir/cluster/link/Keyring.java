@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.crypto.SecretKey;
 
 /**
  * The keys of a cluster. When node A connects to node B, they use the first key in A's keyring that B also has. The
@@ -105,6 +107,18 @@ public final class Keyring {
             return bytes.length == ClusterKey.BYTES ? Optional.of(new ClusterKey(bytes)) : Optional.empty();
         } catch (IllegalArgumentException noKey) {
             return Optional.empty();
+        }
+    }
+
+    /** Runs a handshake's algorithms once with throwaway keys, because their first use takes over 100 ms. */
+    public static void warmUpCryptography() {
+        EphemeralKey pair = EphemeralKey.generate(new SecureRandom());
+        byte[] publicKey = pair.publicKey();
+        try {
+            SecretKey key = new ClusterKey(publicKey).derive(pair.agree(publicKey), publicKey, publicKey);
+            new SessionCipher(key).seal((byte) 0, new byte[0], new byte[1 + SessionCipher.TAG_BYTES], 0);
+        } catch (RefusedLinkException e) {
+            throw new IllegalStateException("X25519 refused a public key that it had generated", e);
         }
     }
 

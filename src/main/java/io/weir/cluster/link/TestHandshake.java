@@ -6,6 +6,7 @@ import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.Proxy;
 import java.net.Socket;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -36,7 +37,7 @@ public final class TestHandshake {
         if (remote.isUnresolved()) {
             return new Unreachable("its name has no address");
         }
-        try (Socket socket = new Socket()) {
+        try (Socket socket = new Socket(Proxy.NO_PROXY)) {
             Dialer.connect(socket, bind, remote);
             Session session = handshake(socket, address, security);
             Keyring keyring = security.keyring();

@@ -105,6 +105,13 @@ public final class ClusterService implements AutoCloseable {
         }
     }
 
+    /** Shortens the first handshake with a peer. Any thread may call this before the node starts. */
+    public static void warmUp(Cluster settings) {
+        if (settings.enabled() && settings.keyringFile().isPresent()) {
+            Keyring.warmUpCryptography();
+        }
+    }
+
     public Membership membership() {
         return membership;
     }

@@ -27,7 +27,7 @@ public final class InitialSync {
      * for two takeover attempts.
      */
     private static final Duration ORPHAN_TIMEOUT =
-            Replication.LEAVE_GRACE.multipliedBy(2).plus(STALL_TIMEOUT);
+            STALL_TIMEOUT.plusMillis(2 * Replication.LEAVE_GRACE.toMillis()); // multipliedBy() would delay the start
 
     private final LongSupplier nanoClock;
     private final Supplier<Optional<String>> exclusion;

@@ -1,6 +1,7 @@
 package io.weir.cluster.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
@@ -26,6 +27,12 @@ class KeyringTest {
     private Path file(String permissions, String text) throws IOException {
         Path file = Files.writeString(directory.resolve("keyring"), text);
         return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(permissions));
+    }
+
+    /** The node ignores errors of the warm-up, so only this test would notice one. */
+    @Test
+    void the_warm_up_of_the_cryptography_runs_to_its_end() {
+        assertThatCode(Keyring::warmUpCryptography).doesNotThrowAnyException();
     }
 
     @Test
