@@ -2,7 +2,7 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.AdoptedFlows;
@@ -80,6 +80,6 @@ class FlowEventsTest {
         for (int port = 1; port <= FLOWS; port++) {
             flows.add(AdoptedFlows.flow("192.0.2.1", port, TARGET, 1, EXPIRED_AGE_JIFFIES));
         }
-        AdoptedFlows.put(pinPath.resolve(AbiCheck.hash()), flows);
+        AdoptedFlows.put(pinPath.resolve(Abi.HASH), flows);
     }
 }

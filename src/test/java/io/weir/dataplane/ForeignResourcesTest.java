@@ -2,7 +2,7 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.attach.Detach;
@@ -81,7 +81,7 @@ class ForeignResourcesTest {
             try (KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
                 assertThat(dataplane.read().hooks()).isEmpty();
             }
-            try (BpfMap map = BpfMap.open(pinPath.resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS))) {
+            try (BpfMap map = BpfMap.open(pinPath.resolve(Abi.HASH).resolve(MapShape.SETTINGS))) {
                 map.pin(foreign);
             }
             Files.createDirectory(directory);
@@ -90,7 +90,7 @@ class ForeignResourcesTest {
         try {
             assertThat(foreign).exists();
             assertThat(directory).exists();
-            assertThat(pinPath.resolve(AbiCheck.hash())).doesNotExist();
+            assertThat(pinPath.resolve(Abi.HASH)).doesNotExist();
         } finally {
             Files.deleteIfExists(foreign);
             Files.deleteIfExists(directory);

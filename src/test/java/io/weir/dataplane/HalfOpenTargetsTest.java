@@ -2,7 +2,7 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
@@ -49,7 +49,7 @@ class HalfOpenTargetsTest {
     void openDataplane() {
         dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of());
         dataplane.apply(new Write.PutTarget(7, TARGET));
-        maps = MapSets.open(pinPath.resolve(AbiCheck.hash()));
+        maps = MapSets.open(pinPath.resolve(Abi.HASH));
     }
 
     @AfterEach
@@ -103,7 +103,7 @@ class HalfOpenTargetsTest {
     }
 
     private void put(OldFlow... flows) {
-        AdoptedFlows.put(pinPath.resolve(AbiCheck.hash()), List.of(flows));
+        AdoptedFlows.put(pinPath.resolve(Abi.HASH), List.of(flows));
     }
 
     private HalfOpenTargets halfOpenTargets(LongSupplier jiffies, LongSupplier nanoseconds) {

@@ -3,7 +3,7 @@ package io.weir.dataplane;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
@@ -143,8 +143,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
                 new Image.Service(1, 1, serviceOptions(Set.of(ServiceOptions.Flag.FULL_NAT), Duration.ZERO));
         inNamespace(() -> {
             try (KernelDataplane dataplane = open(settings);
-                    BpfMap targets =
-                            BpfMap.open(pinPath.resolve(AbiCheck.hash()).resolve(MapShape.TARGETS))) {
+                    BpfMap targets = BpfMap.open(pinPath.resolve(Abi.HASH).resolve(MapShape.TARGETS))) {
                 dataplane.apply(
                         new Write.PutService(new Image.ServiceKey(Optional.empty(), 2, 80, 0, Protocol.TCP), fullNat));
                 dataplane.apply(new Write.PutTarget(1, V4_TARGET));
@@ -162,7 +161,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
 
     /** Writes a count of one connection for this proxy and target into the first CPU's counters. */
     private void putConnectionCount(int proxy, int target) {
-        try (BpfMap connections = BpfMap.open(pinPath.resolve(AbiCheck.hash()).resolve(MapShape.CONNECTIONS));
+        try (BpfMap connections = BpfMap.open(pinPath.resolve(Abi.HASH).resolve(MapShape.CONNECTIONS));
                 Arena arena = Arena.ofConfined()) {
             MemorySegment key = TargetAbi.ConnectionKey.LAYOUT.allocate(arena);
             TargetAbi.ConnectionKey.PROXY.set(key, proxy);
@@ -217,7 +216,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     private Set<IpAddress> targetHosts() {
-        Path maps = pinPath.resolve(AbiCheck.hash());
+        Path maps = pinPath.resolve(Abi.HASH);
         try (BpfMap hosts = BpfMap.open(maps.resolve(MapShape.TARGET_HOSTS))) {
             Set<IpAddress> addresses = new HashSet<>();
             hosts.forEach((key, _) ->
@@ -242,7 +241,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
                 assertThat(dataplane.read().targets()).hasSize(2);
                 assertThat(dataplane.read().parameters().seed()).isEqualTo(77);
             }
-            try (BpfMap flows = BpfMap.open(pinPath.resolve(AbiCheck.hash()).resolve(MapShape.FLOWS))) {
+            try (BpfMap flows = BpfMap.open(pinPath.resolve(Abi.HASH).resolve(MapShape.FLOWS))) {
                 assertThat(flows.info().maxEntries()).isEqualTo(new Sizes(50_000).buckets());
             }
             return null;
@@ -258,14 +257,14 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
                         new Write.PutParameters(new Image.Parameters(Settings.Timeouts.DEFAULT, false, false, 5)));
             }
             addFlows(40002);
-            try (BpfMap verdicts = BpfMap.open(pinPath.resolve(AbiCheck.hash()).resolve(MapShape.VERDICTS));
+            try (BpfMap verdicts = BpfMap.open(pinPath.resolve(Abi.HASH).resolve(MapShape.VERDICTS));
                     Arena arena = Arena.ofConfined()) {
                 MemorySegment counts = arena.allocate(verdicts.valueSize(), 8).fill((byte) 1);
                 verdicts.update(arena.allocateFrom(ValueLayout.JAVA_INT, Reason.NO_TARGET.ordinal()), counts);
             }
             Path oldAbiDirectory = pinPath.resolve("0123456789ab");
             long before = generation();
-            Files.move(pinPath.resolve(AbiCheck.hash()), oldAbiDirectory);
+            Files.move(pinPath.resolve(Abi.HASH), oldAbiDirectory);
             try (KernelDataplane dataplane = open(settings)) {
                 assertThat(generation()).as("cached next hops are invalidated").isGreaterThan(before);
                 assertThat(ConfirmedFlows.of(dataplane)).hasSize(1);
@@ -293,7 +292,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     private long generation() {
-        try (BpfMap settingsMap = BpfMap.open(pinPath.resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
+        try (BpfMap settingsMap = BpfMap.open(pinPath.resolve(Abi.HASH).resolve(MapShape.SETTINGS));
                 Arena arena = Arena.ofConfined()) {
             return NodeAbi.Settings.GENERATION.get(settingsMap.firstValue(arena));
         }
@@ -303,6 +302,6 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
         List<OldFlow> flows = IntStream.of(ports)
                 .mapToObj(port -> AdoptedFlows.flow("192.0.2.1", port, V4_TARGET, 1, 0))
                 .toList();
-        AdoptedFlows.put(pinPath.resolve(AbiCheck.hash()), flows);
+        AdoptedFlows.put(pinPath.resolve(Abi.HASH), flows);
     }
 }

@@ -3,7 +3,7 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.MapShape;
@@ -188,6 +188,6 @@ class PeerFlowsRestartTest extends PeerFlowsFixture {
     }
 
     private Path pin(String map) {
-        return pinPath.resolve(AbiCheck.hash()).resolve(map);
+        return pinPath.resolve(Abi.HASH).resolve(map);
     }
 }

@@ -4,7 +4,6 @@ package io.weir.dataplane;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.Abi;
-import io.weir.dataplane.abi.AbiCheck;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.ObjectFiles;
@@ -89,7 +88,7 @@ abstract class TakeoverFixture {
     }
 
     int expiryPausedUntil() {
-        try (BpfMap map = BpfMap.open(lab.pinPath().resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
+        try (BpfMap map = BpfMap.open(lab.pinPath().resolve(Abi.HASH).resolve(MapShape.SETTINGS));
                 MappedArray memory = map.map()) {
             return memory.readInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset());
         }
@@ -135,8 +134,8 @@ abstract class TakeoverFixture {
                             .map(TrafficLab.Connection::clientPort)
                             .toList());
             assertThat(lab.inNamespace("lb", dataplane::read).hooks()).containsOnlyKeys("front", "back");
-            assertThat(names(lab.pinPath())).as(description).containsExactlyInAnyOrder(AbiCheck.hash(), "links");
-            assertThat(names(lab.pinPath().resolve(AbiCheck.hash())))
+            assertThat(names(lab.pinPath())).as(description).containsExactlyInAnyOrder(Abi.HASH, "links");
+            assertThat(names(lab.pinPath().resolve(Abi.HASH)))
                     .hasSize(Abi.maps().size());
             assertThat(dataplane.flowsOn(1)).as(description).isEqualTo(connections.size());
             assertThat(expiryPausedUntil()).as(description).isZero();

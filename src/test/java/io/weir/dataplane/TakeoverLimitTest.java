@@ -4,7 +4,7 @@ package io.weir.dataplane;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.Sizes;
@@ -53,7 +53,7 @@ class TakeoverLimitTest extends TakeoverFixture {
         Settings settings = lab.settings().withMaxConnections(3000);
         restart(settings, crashSteps);
 
-        try (BpfMap flows = BpfMap.open(lab.pinPath().resolve(AbiCheck.hash()).resolve(MapShape.FLOWS))) {
+        try (BpfMap flows = BpfMap.open(lab.pinPath().resolve(Abi.HASH).resolve(MapShape.FLOWS))) {
             assertThat(Sizes.of(settings).of(MapShape.FLOWS))
                     .contains(flows.info().maxEntries());
         }
@@ -94,7 +94,7 @@ class TakeoverLimitTest extends TakeoverFixture {
 
     /** Reads the current connection limits from the BPF settings map. */
     private Sizes limits() {
-        try (BpfMap map = BpfMap.open(lab.pinPath().resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
+        try (BpfMap map = BpfMap.open(lab.pinPath().resolve(Abi.HASH).resolve(MapShape.SETTINGS));
                 MappedArray memory = map.map()) {
             Sizes sizes = new Sizes(memory.readInt(0, NodeAbi.Settings.MAX_FLOWS.offset()));
             assertThat(memory.readInt(0, NodeAbi.Settings.HIGH_WATERMARK.offset()))

@@ -2,7 +2,7 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.flows.FlowTable;
@@ -124,7 +124,7 @@ class TakeoverTest extends TakeoverFixture {
             connections.add(lab.new Connection(server, TrafficLab.VIP));
         }
         Settings settings = prepareMigration(change, 0);
-        Path oldMaps = lab.pinPath().resolve(change == Change.ABI ? OTHER_ABI.toString() : AbiCheck.hash());
+        Path oldMaps = lab.pinPath().resolve(change == Change.ABI ? OTHER_ABI.toString() : Abi.HASH);
         try (KernelDataplane dataplane =
                 lab.inNamespace("lb", () -> TrafficLab.reopen(settings, step -> closeFlowsAfter(step, oldMaps)))) {
             assertThat(connections).hasSize(6);
@@ -178,7 +178,7 @@ class TakeoverTest extends TakeoverFixture {
     /** Counts the flow records in the current BPF flow map, except for half-open flows. */
     private int recordCount() {
         int[] count = {0};
-        try (BpfMap map = BpfMap.open(lab.pinPath().resolve(AbiCheck.hash()).resolve(MapShape.FLOWS))) {
+        try (BpfMap map = BpfMap.open(lab.pinPath().resolve(Abi.HASH).resolve(MapShape.FLOWS))) {
             FlowTable.walkRecords(map, stored -> {
                 count[0] += stored.state().isHalfOpen() ? 0 : 1;
                 return true;
@@ -197,7 +197,7 @@ class TakeoverTest extends TakeoverFixture {
         assertThat(crashSteps).endsWith(Step.ANNOUNCED);
         for (Path set : PinDirectory.children(lab.pinPath())) {
             if (MapSets.isSet(set)) {
-                String otherAbiName = PinDirectory.name(set).replace(AbiCheck.hash(), OTHER_ABI.toString());
+                String otherAbiName = PinDirectory.name(set).replace(Abi.HASH, OTHER_ABI.toString());
                 Files.move(set, set.resolveSibling(otherAbiName));
             }
         }
@@ -239,7 +239,7 @@ class TakeoverTest extends TakeoverFixture {
      */
     private Settings prepareMigration(Change change, int round) throws IOException {
         if (change == Change.ABI) {
-            Files.move(lab.pinPath().resolve(AbiCheck.hash()), lab.pinPath().resolve(OTHER_ABI));
+            Files.move(lab.pinPath().resolve(Abi.HASH), lab.pinPath().resolve(OTHER_ABI));
             return lab.settings();
         }
         return lab.settings().withMaxConnections(round % 2 == 0 ? 50_000 : 1000);

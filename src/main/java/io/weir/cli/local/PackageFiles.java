@@ -3,7 +3,7 @@ package io.weir.cli.local;
 import io.weir.cli.commands.Cli;
 import io.weir.cli.render.ManualPages;
 import io.weir.config.KeyTable;
-import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.Abi;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
@@ -27,7 +27,7 @@ public final class PackageFiles {
         Files.writeString(directory.resolve("weir.bash"), cli.bashCompletion());
         Files.writeString(directory.resolve("weir.edn"), Files.readString(Path.of(arguments[1])) + keyReference());
         Files.writeString(directory.resolve("weir.edn.5"), manualPage());
-        Files.writeString(directory.resolve("tables"), AbiCheck.hash() + "\n");
+        Files.writeString(directory.resolve("tables"), Abi.HASH + "\n");
     }
 
     private static String manualPage() {

@@ -9,6 +9,13 @@ public final class Abi {
     public static final int PORT_BITS = 4;
     public static final int PORTS_PER_WORD = Long.SIZE / PORT_BITS;
 
+    /**
+     * The hash of all shared structs, enums and maps. It names the directory of pinned maps, so an upgrade copies the
+     * maps if the hash has changed, and otherwise reuses them. Computing the hash would delay every start, so
+     * AbiCheckTest computes it and compares.
+     */
+    public static final String HASH = "9bbc5949b877";
+
     /** The BPF object that declares all shared types and maps. */
     public static final String OBJECT = "weir_abi";
 

@@ -1,6 +1,6 @@
 package io.weir.dataplane.host;
 
-import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.Abi;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.files.OwnFiles;
 import java.nio.file.Files;
@@ -72,7 +72,7 @@ public record MapSets(Path root) {
     }
 
     public void create(Map<String, BpfMap> maps) {
-        Path unfinished = root.resolve(AbiCheck.hash() + INCOMPLETE);
+        Path unfinished = root.resolve(Abi.HASH + INCOMPLETE);
         KernelErrors.io("cannot create " + unfinished, () -> OwnFiles.directory(unfinished, PERMISSIONS));
         maps.forEach((name, map) -> map.pin(unfinished.resolve(name)));
     }
@@ -86,7 +86,7 @@ public record MapSets(Path root) {
     }
 
     public void markComplete() {
-        rename(root.resolve(AbiCheck.hash() + INCOMPLETE), next());
+        rename(root.resolve(Abi.HASH + INCOMPLETE), next());
     }
 
     /** Marks the other map directories as obsolete. Call this after copying their flows to {@link #current}. */
@@ -116,7 +116,7 @@ public record MapSets(Path root) {
     public record Opened(Map<String, BpfMap> maps, boolean isCurrentAbi) implements AutoCloseable {
 
         public static Opened of(Path set) {
-            return new Opened(MapSets.open(set), hash(set).equals(AbiCheck.hash()));
+            return new Opened(MapSets.open(set), hash(set).equals(Abi.HASH));
         }
 
         public BpfMap map(String name) {
@@ -130,11 +130,11 @@ public record MapSets(Path root) {
     }
 
     private Path active() {
-        return root.resolve(AbiCheck.hash());
+        return root.resolve(Abi.HASH);
     }
 
     private Path next() {
-        return root.resolve(AbiCheck.hash() + NEXT);
+        return root.resolve(Abi.HASH + NEXT);
     }
 
     private List<Path> sets() {
@@ -149,7 +149,7 @@ public record MapSets(Path root) {
     }
 
     private static String hash(Path set) {
-        return PinDirectory.name(set).substring(0, AbiCheck.hash().length());
+        return PinDirectory.name(set).substring(0, Abi.HASH.length());
     }
 
     private static void rename(Path from, Path to) {

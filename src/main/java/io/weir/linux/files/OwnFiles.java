@@ -282,10 +282,11 @@ public final class OwnFiles {
         // Untrusted users can no longer write to the directory, so they cannot swap its entries during this loop.
         try (Stream<Path> entries = Files.list(directory)) {
             for (Path child : entries.toList()) {
-                if (Files.isDirectory(child, NOFOLLOW_LINKS)) {
+                Optional<Entry> entry = Entry.of(child);
+                if (entry.filter(Entry::isDirectory).isPresent()) {
                     restrictAll(child);
                 } else {
-                    revokeWriteAccess(Entry.of(child).filter(entry -> entry.isFile() && entry.hardLinks() == 1));
+                    revokeWriteAccess(entry.filter(file -> file.isFile() && file.hardLinks() == 1));
                 }
             }
         }

@@ -1,7 +1,6 @@
 package io.weir.node.host;
 
 import io.weir.dataplane.abi.Abi;
-import io.weir.dataplane.abi.AbiCheck;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.BpfObject;
 import io.weir.linux.bpf.KernelTypes;
@@ -42,7 +41,7 @@ public final class WarmUp {
         linkLibbpf(); // in case start() was not called; see await() for the risk of a deadlock
         return CompletableFuture.runAsync(
                 () -> {
-                    initialize(KernelTypes.class, AbiCheck.class);
+                    initialize(KernelTypes.class);
                     task.run();
                 },
                 work -> newThread(work).start());

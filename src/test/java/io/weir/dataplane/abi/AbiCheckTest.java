@@ -255,11 +255,11 @@ class AbiCheckTest {
     }
 
     /**
-     * Catches accidental changes to the BPF structs and enums. If your change is deliberate, update the expected hash.
+     * Catches accidental changes to the BPF structs and enums. If your change is deliberate, update {@link Abi#HASH}.
      * Weir will then copy the maps during an upgrade instead of reusing them.
      */
     @Test
-    void abi_hash_is_unchanged() {
-        assertThat(AbiCheck.hash()).isEqualTo("9bbc5949b877");
+    void the_declared_abi_hash_matches_the_compiled_types() {
+        assertThat(AbiCheck.hash()).isEqualTo(Abi.HASH);
     }
 }

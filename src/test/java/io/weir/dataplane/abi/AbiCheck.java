@@ -12,23 +12,21 @@ import java.util.stream.Collectors;
  * The ABI consists of the structs, enums and maps that Java shares with the BPF programs. This class describes the ABI
  * as text, and hashes that text.
  */
-public final class AbiCheck {
+final class AbiCheck {
 
     /** Every struct and enum of {@code bpf/abi/abi.h}, in the order of {@code weir_abi.bpf.c}. */
     static final List<String> NAMES =
             Layout.of("abi").fields().stream().map(Field::name).toList();
 
-    /** The ABI's hash. It excludes {@code enum service_flag}, because older versions safely ignore new flags. */
-    private static final String HASH = hash(describe(Abi.TYPES).entrySet().stream()
-            .filter(type -> !type.getKey().equals("enum service_flag"))
-            .map(Map.Entry::getValue)
-            .collect(Collectors.joining("\n")));
-
     private AbiCheck() {}
 
-    /** Returns a hash of the structs, enums and maps, as 12 hex digits. It names the directory of pinned maps. */
-    public static String hash() {
-        return HASH;
+    /** Returns 12 hex digits. Excludes {@code enum service_flag}, because older versions safely ignore new flags. */
+    static String hash() {
+        String text = describe(Abi.TYPES).entrySet().stream()
+                .filter(type -> !type.getKey().equals("enum service_flag"))
+                .map(Map.Entry::getValue)
+                .collect(Collectors.joining("\n"));
+        return HexFormat.of().formatHex(Hashes.sha256(text), 0, 6);
     }
 
     /**
@@ -60,9 +58,5 @@ public final class AbiCheck {
         return map.name() + " " + map.type() + " " + map.keySize() + " "
                 + map.key().orElse("") + " " + map.valueSize() + " "
                 + map.value().orElse("");
-    }
-
-    private static String hash(String text) {
-        return HexFormat.of().formatHex(Hashes.sha256(text), 0, 6);
     }
 }
