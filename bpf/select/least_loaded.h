@@ -130,8 +130,8 @@ __noinline bool compare_equal_members(struct search *search)
 }
 
 /*
- * A shorter search for the most common kind of group. It starts with the preferred target as the best one, so it needs
- * no rule for ties.
+ * A shorter search for up to 64 targets with equal weights and no limits. The preferred target starts as the best one,
+ * so ties need no rule.
  */
 static __always_inline int least_loaded_of_equals(struct search *search)
 {
@@ -146,16 +146,18 @@ static __always_inline int least_loaded_of_equals(struct search *search)
 	return search->target;
 }
 
-/* The target with the fewest connections relative to its weight; -1 if all are full. */
-static __always_inline int least_loaded(const struct choice *choice, __u32 preferred, const struct settings *settings)
+/*
+ * The target with the fewest connections relative to its weight; -1 if all are full. Set has_limits if any target of
+ * any proxy has :max-connections.
+ */
+static __always_inline int least_loaded(const struct choice *choice, __u32 preferred, __u32 now, bool has_limits)
 {
-	struct search search = { .load = 1, .preferred = preferred, .now = seconds(settings) };
+	struct search search = { .load = 1, .preferred = preferred, .now = now };
 
 	search.list = member_list_of(choice->slice);
 	if (!search.list.active)
 		return load_is_full(load_of(READ_ONCE(search.preferred))) ? -1 : READ_ONCE(search.preferred);
-	if (search.list.active <= LEAST_LOADED_SAMPLE && !(settings->flags & SETTINGS_LIMIT_CONNECTIONS) &&
-	    has_equal_weights(&search.list))
+	if (search.list.active <= LEAST_LOADED_SAMPLE && !has_limits && has_equal_weights(&search.list))
 		return least_loaded_of_equals(&search);
 	search.next = search.list.active > LEAST_LOADED_SAMPLE ? choice->slot % search.list.active : 0;
 #pragma clang loop unroll(disable)

@@ -110,7 +110,7 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 	is_least_loaded = service->flags & SERVICE_LEAST && !choice->is_by_client;
 	if (is_least_loaded ||
 	    (settings->flags & SETTINGS_LIMIT_CONNECTIONS && load_is_filling(load_of(index), seconds(settings))))
-		index = least_loaded(choice, index, settings);
+		index = least_loaded(choice, index, seconds(settings), settings->flags & SETTINGS_LIMIT_CONNECTIONS);
 	return index < 0 ? -REASON_TARGET_FULL : index;
 }
 

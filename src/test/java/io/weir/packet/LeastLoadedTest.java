@@ -32,11 +32,11 @@ class LeastLoadedTest {
                 __uint(map_flags, BPF_F_MMAPABLE);
                 __uint(max_entries, 1);
                 __type(key, __u32);
-                __type(value, __u32[4]);
+                __type(value, __u32[5]);
             } input SEC(".maps");
             SEC("tc") int run_search(void *context) {
                 const __u32 *in = bpf_map_lookup_elem(&input, &(__u32){ 0 });
-                return in ? least_loaded(&(struct choice){ .slice = { in[0], in[1] }, .slot = in[2] }, in[3], 0) : -2;
+                return in ? least_loaded(&(struct choice){ .slice = { in[0], in[1] }, .slot = in[2] }, in[3], 0, in[4]) : -2;
             }
             """;
 
@@ -69,7 +69,7 @@ class LeastLoadedTest {
                     MappedArray input = inputMap.map();
                     MappedArray members = membersMap.map();
                     MappedArray loads = loadsMap.map()) {
-                Seed.runCases(4000, random -> {
+                Seed.runCases(6000, random -> {
                     boolean hasWeights = random.nextBoolean();
                     int slot = random.nextInt(65_537);
                     List<Target> targets = random.nextInt(4) == 0
@@ -83,6 +83,7 @@ class LeastLoadedTest {
                     input.writeInt(0, 4, length * SLOTS_PER_LIST_ENTRY);
                     input.writeInt(0, 8, slot);
                     input.writeInt(0, 12, preferred);
+                    input.writeInt(0, 16, targets.stream().anyMatch(target -> target.limit() > 0) ? 1 : 0);
 
                     assertThat(search.run())
                             .as("%d targets, slot %d", targets.size(), slot)
@@ -94,6 +95,8 @@ class LeastLoadedTest {
 
     private static List<Target> randomTargets(Random random, boolean hasWeights) {
         int size = List.of(2, SAMPLE - 6, 200, MAX_SEARCHED - 6).get(random.nextInt(4)) + random.nextInt(12);
+        boolean hasLimits = random.nextInt(3) > 0;
+        boolean isWeighted = hasWeights && random.nextInt(4) > 0;
         // In half of the groups, nearly all targets are busy, so the search must go beyond its first 64 targets.
         boolean isCrowded = random.nextBoolean();
         List<Target> targets = new ArrayList<>();
@@ -102,8 +105,8 @@ class LeastLoadedTest {
             int pending = random.nextInt(3);
             boolean isBusy = isCrowded && random.nextInt(size) > 0;
             int limit = isBusy ? open + random.nextInt(pending + 1) : random.nextInt(2) * random.nextInt(40);
-            int weight = hasWeights ? List.of(1, 2, 3, 65_535).get(random.nextInt(4)) : 1;
-            targets.add(new Target(index, weight, open, pending, limit));
+            int weight = isWeighted ? List.of(1, 2, 3, 65_535).get(random.nextInt(4)) : 1;
+            targets.add(new Target(index, weight, open, pending, hasLimits ? limit : 0));
         }
         return targets;
     }
@@ -125,7 +128,8 @@ class LeastLoadedTest {
         // The draining target is idle, so it would win if the search compared it by mistake.
         list.addAll(Collections.nCopies(draining, 2 * MAX_SEARCHED));
         if (hasWeights) {
-            targets.forEach(target -> list.add(target.weight()));
+            boolean areEqual = targets.stream().allMatch(target -> target.weight() == 1);
+            targets.forEach(target -> list.add(areEqual ? 0 : target.weight()));
         }
         for (int i = 0; i < list.size(); i++) {
             members.writeShorts(position + i, list.get(i).shortValue());
