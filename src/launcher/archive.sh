@@ -75,7 +75,8 @@ record_node() {
         exec "$@"' - "${TRAINED[@]}" -XX:DumpLoadedClassList="$TRAINING/run.classes" io.weir.Main run -c "$TRAINING/weir.edn" \
         >>"$TARGET/training.log" 2>&1 9>&- &
     NODE=$!
-    await_log_line "$NODE" "$TARGET/training.log" " ready: " && record_peer &&
+    await_log_line "$NODE" "$TARGET/training.log" " ready: " &&
+        { record_peer || say "a node will join its cluster slower, because a training run failed: see $TARGET/training.log"; } &&
         record_command status && record_command top --interval 0.1 && record_command reload &&
         record_command reload --pin-path "$PINS" || status=1
     stop_trained_node "$NODE" "$PINS" && return "$status"
@@ -84,8 +85,8 @@ record_node() {
 # Stops a node and removes its data path. Arguments: the node's process id and its pin path.
 stop_trained_node() {
     local NODE='' TRAINED=("${TRAINED[@]}") namespace=/proc/$1/ns/net
-    # "weir detach" must run in the node's network namespace if that still exists, and closing TCP sockets can keep it alive. It must
-    # never run in the host's namespace, where a real node may be running.
+    # "weir detach" must run in the node's network namespace, which can outlive the node until its TCP connections time out. Descriptor 8
+    # holds the namespace open, and --force ignores the VIP there. Never use the host's namespace, where a real node may be running.
     if [[ -e $namespace ]]; then
         TRAINED=(nsenter --net=/proc/self/fd/8 "${TRAINED[@]}")
     else
@@ -108,7 +109,7 @@ record_peer() {
         shift; exec "$@"' - "$NODE" "${TRAINED[@]}" -XX:DumpLoadedClassList="$TRAINING/run-peer.classes" io.weir.Main \
         run -c "$TRAINING/peer.edn" >"$TRAINING/peer.log" 2>&1 9>&- &
     peer=$!
-    await_log_line "$peer" "$TRAINING/peer.log" "this host is ready" || status=1
+    await_log_line "$peer" "$TRAINING/peer.log" "this host is ready for the VIPs" || status=1
     stop_trained_node "$peer" "$PINS-peer" || status=1
     sed 's/^/peer: /' "$TRAINING/peer.log" >>"$TARGET/training.log"
     return "$status"
