@@ -41,6 +41,10 @@ final class ClusterKey {
         return derived;
     }
 
+    boolean hasSameSecret(ClusterKey other) {
+        return secret.equals(other.secret);
+    }
+
     long id() {
         return derived().id();
     }

@@ -83,7 +83,7 @@ public final class Keyring {
             String prefix = origin + ", line " + (i + 1) + ": ";
             ClusterKey key =
                     parseKey(line).orElseThrow(() -> new UnusableFileException(prefix + "no key; " + KEY_FORMAT));
-            if (keys.stream().anyMatch(other -> other.id() == key.id())) {
+            if (keys.stream().anyMatch(other -> other.hasSameSecret(key))) {
                 throw new UnusableFileException(prefix + "duplicate key; remove it");
             }
             keys.add(key);

@@ -27,7 +27,7 @@ public final class InitialSync {
      * for two takeover attempts.
      */
     private static final Duration ORPHAN_TIMEOUT =
-            STALL_TIMEOUT.plusMillis(2 * Replication.LEAVE_GRACE.toMillis()); // multipliedBy() would delay the start
+            STALL_TIMEOUT.plusMillis(2 * Replication.LEAVE_GRACE.toMillis()); // avoids BigDecimal, as in Swim
 
     private final LongSupplier nanoClock;
     private final Supplier<Optional<String>> exclusion;

@@ -31,7 +31,7 @@ class KeyringTest {
 
     /** The node ignores errors of the warm-up, so only this test would notice one. */
     @Test
-    void the_warm_up_of_the_cryptography_runs_to_its_end() {
+    void cryptography_warm_up_does_not_throw() {
         assertThatCode(Keyring::warmUpCryptography).doesNotThrowAnyException();
     }
 
