@@ -2,8 +2,8 @@
 /*
  * Every struct that the data path shares with user space (the "node"). The node reads the layouts from the BTF of
  * weir_abi.bpf.c, so a new struct or enum must be listed there. Maps are pinned in a directory that is named after a
- * hash of these layouts. So after a layout change, an upgrade creates new maps and copies the old maps' contents into
- * them.
+ * hash of these layouts. After a layout change, update Abi.HASH in Java. An upgrade then creates new maps, and copies
+ * the old maps' contents into them.
  *
  * Rules:
  * - Types have a fixed width and padding is explicit. There are no bitfields, and nothing is packed.

@@ -4,6 +4,7 @@ import io.weir.cli.commands.Cli;
 import io.weir.cli.render.ManualPages;
 import io.weir.config.KeyTable;
 import io.weir.dataplane.abi.Abi;
+import io.weir.dataplane.abi.AbiCheck;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
@@ -27,6 +28,7 @@ public final class PackageFiles {
         Files.writeString(directory.resolve("weir.bash"), cli.bashCompletion());
         Files.writeString(directory.resolve("weir.edn"), Files.readString(Path.of(arguments[1])) + keyReference());
         Files.writeString(directory.resolve("weir.edn.5"), manualPage());
+        AbiCheck.requireCurrentHash();
         Files.writeString(directory.resolve("tables"), Abi.HASH + "\n");
     }
 

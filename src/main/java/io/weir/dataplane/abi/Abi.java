@@ -10,9 +10,9 @@ public final class Abi {
     public static final int PORTS_PER_WORD = Long.SIZE / PORT_BITS;
 
     /**
-     * The hash of all shared structs, enums and maps. It names the directory of pinned maps, so an upgrade copies the
+     * The hash of the shared structs, enums and maps. It names the directory of pinned maps, so an upgrade copies the
      * maps if the hash has changed, and otherwise reuses them. Computing the hash would delay every start, so
-     * AbiCheckTest computes it and compares.
+     * only the tests and the package's build verify it, with {@link AbiCheck}.
      */
     public static final String HASH = "9bbc5949b877";
 

@@ -12,13 +12,21 @@ import java.util.stream.Collectors;
  * The ABI consists of the structs, enums and maps that Java shares with the BPF programs. This class describes the ABI
  * as text, and hashes that text.
  */
-final class AbiCheck {
+public final class AbiCheck {
 
     /** Every struct and enum of {@code bpf/abi/abi.h}, in the order of {@code weir_abi.bpf.c}. */
     static final List<String> NAMES =
             Layout.of("abi").fields().stream().map(Field::name).toList();
 
     private AbiCheck() {}
+
+    /** @throws IllegalStateException if the ABI has changed, but {@link Abi#HASH} has not */
+    public static void requireCurrentHash() {
+        String computed = hash();
+        if (!computed.equals(Abi.HASH)) {
+            throw new IllegalStateException("the types in bpf/abi have changed: set Abi.HASH to " + computed);
+        }
+    }
 
     /** Returns 12 hex digits. Excludes {@code enum service_flag}, because older versions safely ignore new flags. */
     static String hash() {
