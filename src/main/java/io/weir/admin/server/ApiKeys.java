@@ -44,6 +44,9 @@ final class ApiKeys {
     static String read(Path file) {
         String subject = "the key file " + KeyFile.name(file);
         try {
+            if (Files.isDirectory(file)) {
+                throw new IllegalStateException(subject + " is a directory: write the path of a file");
+            }
             if (Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ)) {
                 throw new IllegalStateException(subject + " can be read by everyone: chmod o= " + file);
             }

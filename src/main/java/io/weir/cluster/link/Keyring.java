@@ -54,6 +54,9 @@ public final class Keyring {
     public static Keyring read(Path file) {
         String origin = "the keyring " + file;
         try {
+            if (Files.isDirectory(file)) {
+                throw new IllegalStateException(origin + " is a directory: write the path of a file");
+            }
             if (Files.getPosixFilePermissions(file).stream().anyMatch(WORLD_ACCESS::contains)) {
                 throw new IllegalStateException(origin + " is open to everyone: chmod o= " + file);
             }

@@ -115,6 +115,19 @@ class HostRequirementsTest {
                 .containsOnlyKeys("settings.admin-api." + setting);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        ":admin-api {:enabled true :api-key-file \"%s\"}",
+        ":cluster {:enabled true :bind-address \"10.0.0.251\" :keyring-file \"%s\"}"
+    })
+    void a_directory_in_place_of_a_key_file_is_reported_as_a_directory(String settings) throws Exception {
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+
+        assertThat(missingRequirements("\"lo\"", settings.formatted(directory)))
+                .anyMatch(line -> line.contains(directory + " is a directory"))
+                .noneMatch(line -> line.contains("chmod"));
+    }
+
     @Test
     void an_unusable_keyring_is_reported_if_the_cluster_is_enabled() throws Exception {
         Path keyring = directory.resolve("keyring");
