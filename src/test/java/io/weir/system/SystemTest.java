@@ -3,6 +3,7 @@ package io.weir.system;
 
 import static io.weir.system.Feature.BGP;
 import static io.weir.system.Feature.CLIENTS_BEHIND_NAT;
+import static io.weir.system.Feature.CLIENTS_ON_NODES;
 import static io.weir.system.Feature.CROSS_FAMILY;
 import static io.weir.system.Feature.DRAIN;
 import static io.weir.system.Feature.DSR;
@@ -33,6 +34,7 @@ import static io.weir.system.Feature.RESIZE;
 import static io.weir.system.Feature.SERVERS_ON_NODES;
 import static io.weir.system.Feature.SERVER_STOPS_LISTENING;
 import static io.weir.system.Feature.SMALL_BACKLOG;
+import static io.weir.system.Feature.SNI;
 import static io.weir.system.Feature.SOURCE_NETWORKS;
 import static io.weir.system.Feature.SOURCE_ROUTE;
 import static io.weir.system.Feature.SPLIT;
@@ -41,6 +43,7 @@ import static io.weir.system.Feature.SYN_COOKIES;
 import static io.weir.system.Feature.TARGETS_FROM_SRV;
 import static io.weir.system.Feature.TARGET_FILES;
 import static io.weir.system.Feature.TWO_MASTERS;
+import static io.weir.system.Feature.WEIGHTS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.testing.LabTest;
@@ -51,7 +54,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Runs one random scenario for each network topology. Use {@code ./weir system-test} to run more scenarios. */
+/** Runs a few random scenarios with fixed seeds. Use {@code ./weir system-test} to run more scenarios. */
 @LabTest
 class SystemTest {
 
@@ -89,8 +92,28 @@ class SystemTest {
                         .as("the scenario of seed %d has changed: choose a seed that covers %s", seed, featureSets)
                         .anyMatch(service -> service.features().containsAll(features))));
 
+        assertScenariosPass(SEEDS.keySet());
+    }
+
+    /** The data path has a separate search for equal weights, which a connection limit in any service disables. */
+    @Test
+    void least_connections_with_equal_weights_and_no_limits_works_through_a_failover() {
+        long seed = 51_513;
+        List<Service> services = Scenario.of(seed).services();
+        assertThat(services).as("the services of seed %d", seed).noneMatch(service -> service.has(MAX_CONNECTIONS));
+        for (Feature feature : List.of(DSR, FULL_NAT, SNI, PROXY_V1, SERVERS_ON_NODES, CLIENTS_ON_NODES, POWER_OFF)) {
+            assertThat(services)
+                    .as("the scenario of seed %d has changed: choose a seed that covers %s", seed, feature)
+                    .anyMatch(
+                            service -> service.has(feature) && service.has(LEAST_CONNECTIONS) && !service.has(WEIGHTS));
+        }
+
+        assertScenariosPass(Set.of(seed));
+    }
+
+    private static void assertScenariosPass(Set<Long> seeds) {
         // Run the scenarios in parallel, because they spend most of their time waiting.
-        List<CompletableFuture<Outcome>> runs = SEEDS.keySet().stream()
+        List<CompletableFuture<Outcome>> runs = seeds.stream()
                 .map(seed -> CompletableFuture.supplyAsync(
                         () -> ScenarioRunner.run(Scenario.of(seed), ROOT), Thread.ofPlatform()::start))
                 .toList();
