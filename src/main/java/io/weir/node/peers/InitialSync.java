@@ -24,10 +24,9 @@ public final class InitialSync {
 
     /**
      * Replaces {@link #STALL_TIMEOUT} if the peers must first take over a dead node's connections. It is long enough
-     * for two takeover attempts.
+     * for two takeover attempts. Duration.multipliedBy would initialize BigDecimal, which delays the start.
      */
-    private static final Duration ORPHAN_TIMEOUT =
-            STALL_TIMEOUT.plusMillis(2 * Replication.LEAVE_GRACE.toMillis()); // avoids BigDecimal, as in Swim
+    private static final Duration ORPHAN_TIMEOUT = STALL_TIMEOUT.plusMillis(2 * Replication.LEAVE_GRACE.toMillis());
 
     private final LongSupplier nanoClock;
     private final Supplier<Optional<String>> exclusion;
