@@ -29,7 +29,6 @@ static __always_inline bool begin_read(struct unlocked_read *read, __u32 id, __u
 	if (!bucket)
 		return false;
 	read->inserts = READ_ONCE(bucket->inserts);
-	(void)READ_ONCE(bucket->lru_stamp[0]); /* prefetch the cache line that also holds bucket->lock */
 	read->flow = load_after(read->inserts, &bucket->flows[way_of(id)]);
 	read->word = flow_word(read->flow);
 	read->flow = load_after(read->word, read->flow);
@@ -216,7 +215,7 @@ __noinline bool accept_final_ack(hook_context *context, __u32 id, __u64 word, __
 	record_set_state(read.bucket, way_of(id), word);
 	bpf_spin_unlock(&read.bucket->lock);
 	/* Decrement the count of half-open flows, as record_store() does in the slow path. */
-	__sync_fetch_and_add(&counters->half_open, -1);
+	per_cpu_add(&counters->half_open, -1);
 	count_handshake(counters, flow_proxy(&copy), copy.target, HANDSHAKE_COMPLETED);
 	account_confirmed(&copy, id, word, false, copy.handshake, settings);
 	/* Create the flow's traffic counters in the map "totals". totals_flush() does this as a side effect. */

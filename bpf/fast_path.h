@@ -87,13 +87,20 @@ static __always_inline int forward_request(hook_context *context, struct packet 
 	}
 	if (likely(!(packet->tcp_flags & TCP_SYN_FIN_RST)) &&
 	    likely(find_by_client(&found, packet, frame, DIRECTION_FORWARD, settings))) {
-		if (!is_for_xdp(context, packet, frame, may_be_partial, settings))
-			return XDP_PASS;
 		if (unlikely(!is_established_without_flags(found.word))) {
+			const struct flow_bucket *bucket = bucket_of(found.id);
+
+			/* accept_final_ack() needs the bucket's header, so let it load during the checks below. */
+			if (bucket)
+				bucket_prefetch_header(bucket);
+			if (!is_for_xdp(context, packet, frame, may_be_partial, settings))
+				return XDP_PASS;
 			if (!is_in(IN_HANDSHAKE, state_of(found.word)) ||
 			    !accept_final_ack(context, found.id, found.word, packet->family))
 				return SLOW_PATH;
 			found.word = word_after_handshake(found.word);
+		} else if (!is_for_xdp(context, packet, frame, may_be_partial, settings)) {
+			return XDP_PASS;
 		}
 	} else {
 		if (!is_for_xdp(context, packet, frame, may_be_partial, settings))

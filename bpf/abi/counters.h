@@ -21,16 +21,22 @@ static __always_inline struct target_counters *counters_of(__u32 target)
 	return bpf_map_lookup_elem(&target_counters, &target);
 }
 
+/*
+ * Adds to a per-CPU counter. User space runs some BPF programs through a system call, and a packet can interrupt those
+ * on the same CPU, so the addition must be atomic. XDP runs with softirqs disabled, and can use a cheaper addition.
+ */
+#ifdef HOOK_XDP
+#define per_cpu_add(counter, by) (*(counter) += (by))
+#else
+#define per_cpu_add(counter, by) __sync_fetch_and_add(counter, by)
+#endif
+
 static __always_inline void count_half_open(__u32 target, __s64 by)
 {
 	struct target_counters *counters = counters_of(target);
 
-	/*
-	 * The addition must be atomic even though the counter is per CPU. User space can run a BPF program that calls
-	 * this function, and a packet can interrupt that program on the same CPU.
-	 */
 	if (counters)
-		__sync_fetch_and_add(&counters->half_open, by);
+		per_cpu_add(&counters->half_open, by);
 }
 
 static __always_inline void count_shadow(__u8 owner, __s64 by)

@@ -25,10 +25,7 @@ static __always_inline struct connection_counts *connection_counts_of(__u32 prox
 	return counts;
 }
 
-/*
- * Updates the connection counts of a flow's target. The additions must be atomic, because a softirq can interrupt this
- * code and update the same counts.
- */
+/* Updates the connection counts of a flow's target. */
 static __always_inline void count_connections_inline(const struct flow *flow, __u64 opened, __s64 active, __s64 open,
 						     __s64 ports)
 {
@@ -41,17 +38,17 @@ static __always_inline void count_connections_inline(const struct flow *flow, __
 		__sync_fetch_and_add(&load->active, open);
 	counters = counters_of(flow->target);
 	if (counters) {
-		__sync_fetch_and_add(&counters->connections, opened);
-		__sync_fetch_and_add(&counters->active, active);
+		per_cpu_add(&counters->connections, opened);
+		per_cpu_add(&counters->active, active);
 	}
 	counts = connection_counts_of(flow_proxy(flow), flow->target);
 	if (!counts)
 		return;
-	__sync_fetch_and_add(&counts->opened, opened);
-	__sync_fetch_and_add(&counts->active, active);
-	__sync_fetch_and_add(&counts->open, open);
+	per_cpu_add(&counts->opened, opened);
+	per_cpu_add(&counts->active, active);
+	per_cpu_add(&counts->open, open);
 	if (ports)
-		__sync_fetch_and_add(&counts->ports, ports);
+		per_cpu_add(&counts->ports, ports);
 }
 
 __noinline int count_connections(const struct flow *flow, __u64 opened, __s64 active, __s64 open, __s64 ports)

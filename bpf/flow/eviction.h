@@ -179,7 +179,7 @@ static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, co
 	}
 	lru_touch(bucket, way, entry->flow.state);
 	/* Write the record's first 8 bytes last. They mark the slot as used, so readers never see a partial record. */
-	__sync_lock_test_and_set((__u64 *)flow, flow_word(&entry->flow));
+	store_in_order((__u64 *)flow, flow_word(&entry->flow));
 	/*
 	 * Another CPU may have chosen the same slot for its own flow. That CPU will see that this counter has changed,
 	 * and choose again.

@@ -364,7 +364,7 @@ static __always_inline void slot_publish(struct port_set *set, __u32 position, i
 	published.slot.flow = id < 0 ? PORT_VACANT : (__u32)id;
 	if (id >= 0)
 		published.slot.rest = 0;
-	__sync_lock_test_and_set(&slot_in(set, position)->word, published.word);
+	store_in_order(&slot_in(set, position)->word, published.word);
 }
 
 /* Stores a flow's id in the reserved slot at this position. If id is NO_FLOW, releases the slot instead. */

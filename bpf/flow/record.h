@@ -86,7 +86,7 @@ static __always_inline bool record_read_per_datagram(struct flow_entry *entry, e
 static __always_inline void record_set_state(struct flow_bucket *bucket, __u64 way, __u64 word)
 {
 	lru_touch(bucket, way, state_of(word));
-	__sync_lock_test_and_set((__u64 *)&bucket->flows[way], word);
+	store_in_order((__u64 *)&bucket->flows[way], word);
 }
 
 /*

@@ -161,11 +161,17 @@ static __always_inline void source_address(__be32 *address, const struct flow *f
 		address[i] = chosen[i];
 }
 
-/* Prefetches the parts of a bucket that a lookup needs. BPF has no prefetch instruction, so this uses dummy reads. */
-static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __u32 way, __u8 family)
+/* Prefetches a bucket's tags and its lock. BPF has no prefetch instruction, so this uses dummy reads. */
+static __always_inline void bucket_prefetch_header(const struct flow_bucket *bucket)
 {
 	(void)READ_ONCE(bucket->tag[0]);
-	(void)READ_ONCE(bucket->lru_stamp[0]);
+	(void)READ_ONCE(bucket->lru_stamp[0]); /* shares a cache line with bucket->lock */
+}
+
+/* Prefetches the parts of a bucket that a lookup needs. */
+static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __u32 way, __u8 family)
+{
+	bucket_prefetch_header(bucket);
 	(void)READ_ONCE(bucket->flows[way_of(way)].client);
 	if (family == FAMILY_V6)
 		(void)READ_ONCE(addresses_in(bucket, way)->none);

@@ -48,6 +48,20 @@ static __always_inline void *load_after(__u64 value, const void *pointer)
 	return (void *)pointer;
 }
 
+/*
+ * Stores a word so that other CPUs see it after this CPU's earlier stores, and before its later stores. x86 never
+ * reorders stores. Other CPUs need an atomic exchange, because BPF has no write barrier.
+ */
+static __always_inline void store_in_order(__u64 *place, __u64 value)
+{
+	barrier();
+	if (is_x86())
+		*(volatile __u64 *)place = value;
+	else
+		__sync_lock_test_and_set(place, value);
+	barrier();
+}
+
 /* The current time in jiffies. The kernel inlines the helper as a single load. */
 static __always_inline __u32 jiffies(void)
 {
