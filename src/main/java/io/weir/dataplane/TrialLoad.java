@@ -37,7 +37,7 @@ public record TrialLoad(List<String> fatalErrors, List<String> warnings) {
             return new TrialLoad(List.of(), List.of());
         }
         return KernelErrors.translate(() -> {
-            try (BpfObjects objects = BpfObjects.startLoading(files, SMALLEST, Map.of())) {
+            try (BpfObjects objects = BpfObjects.startLoading(files, SMALLEST, Map.of(), List::of)) {
                 return of(desired, objects);
             }
         });

@@ -24,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntSupplier;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -80,12 +81,17 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
      * Creates the maps, and starts loading the programs in the background.
      *
      * @param existing maps to use instead of new ones; the caller closes them
+     * @param xdpPrograms finds the XDP programs that the interfaces need, while other programs are already loading
      */
-    public static BpfObjects startLoading(ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing) {
+    public static BpfObjects startLoading(
+            ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing, Supplier<List<String>> xdpPrograms) {
         BpfObjects objects = new BpfObjects(files, sizes);
         try {
             existing.forEach((name, map) -> objects.maps.put(name, map.duplicate()));
             objects.createMaps(Abi.maps());
+            // Start the ingress program last, so that awaitEgressOnTwoCpus() knows whether XDP is used.
+            objects.startupPrograms().filter(name -> !name.equals(INGRESS)).forEach(objects::preload);
+            xdpPrograms.get().forEach(objects::preload);
             objects.startupPrograms().forEach(objects::preload);
             return objects;
         } catch (RuntimeException e) {

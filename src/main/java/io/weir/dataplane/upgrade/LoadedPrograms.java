@@ -75,11 +75,12 @@ public record LoadedPrograms(
             if (mayResize) {
                 adopted.keySet().removeAll(mapsToReplace(current.maps(), sizes));
             }
-            BpfObjects objects = BpfObjects.startLoading(options.files(), sizes, adopted);
+            BpfObjects objects = BpfObjects.startLoading(
+                    options.files(),
+                    sizes,
+                    adopted,
+                    () -> ModeChoice.programs(options.listenInterfaces(), settings.xdpMode()));
             try {
-                // Start loading the XDP programs now, so that the verifier runs while the rest of the node starts.
-                ModeChoice.programs(options.listenInterfaces(), settings.xdpMode())
-                        .forEach(objects::preload);
                 boolean isFirstStart =
                         opened.stream().allMatch(set -> set.maps().isEmpty());
                 if (!isFirstStart) {
