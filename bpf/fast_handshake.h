@@ -19,7 +19,7 @@ struct unlocked_read {
 
 /*
  * Starts a lock-free read of the flow with this id. Returns false if the flow has changed since the caller looked it
- * up, or if its handshake needs the slow path.
+ * up, or if its handshake needs the slow path. For speed, call bucket_prefetch_header() early.
  */
 static __always_inline bool begin_read(struct unlocked_read *read, __u32 id, __u64 word,
 				       const struct settings *settings)

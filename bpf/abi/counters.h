@@ -23,7 +23,8 @@ static __always_inline struct target_counters *counters_of(__u32 target)
 
 /*
  * Adds to a per-CPU counter. User space runs some BPF programs through a system call, and a packet can interrupt those
- * on the same CPU, so the addition must be atomic. XDP runs with softirqs disabled, and can use a cheaper addition.
+ * on the same CPU, so the addition must be atomic. No other program can interrupt XDP while it handles a received
+ * packet, so XDP uses a cheaper addition.
  */
 #ifdef HOOK_XDP
 #define per_cpu_add(counter, by) (*(counter) += (by))

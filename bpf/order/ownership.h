@@ -140,7 +140,7 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 		return result;
 	if (record_insert(entry) != INSERT_DONE)
 		return ORDER_REFUSED;
-	count_shadow(order->owner, 1);
+	count_shadow(order->owner, 1); /* also a memory barrier between the insertion and the lookup below */
 	/*
 	 * The local flow is ended only after the peer's replica has been inserted. That way, a packet always finds
 	 * either the local flow or the replica.

@@ -49,8 +49,10 @@ static __always_inline void *load_after(__u64 value, const void *pointer)
 }
 
 /*
- * Stores a word so that other CPUs see it after this CPU's earlier stores, and before its later stores. x86 never
- * reorders stores. Other CPUs need an atomic exchange, because BPF has no write barrier.
+ * Stores a word so that other CPUs see it after this CPU's earlier stores, and before its later stores. Later loads
+ * may overtake the store.
+ *
+ * x86 never reorders stores. Other architectures need an atomic exchange, because BPF has no write barrier.
  */
 static __always_inline void store_in_order(__u64 *place, __u64 value)
 {
