@@ -85,12 +85,15 @@ final class Bgp implements Part {
                     List.of(200, CONNECTIONS)) {
                 client.hold(connections);
                 cluster.awaitSync(places);
-                rows.accept(measurePause("nothing happens, %,d connections".formatted(connections), client, () -> {}));
+                Row baseline =
+                        measurePause("nothing happens, %,d connections".formatted(connections), client, () -> {});
+                rows.accept(baseline);
                 Row standby = measurePause(
                         "weir standby, %,d connections".formatted(connections),
                         client,
                         () -> cluster.weir(Place.ONE, "standby"));
-                rows.accept(standby.withGoal(Goal.atMost("pause", standby.median("weir"), 20)));
+                rows.accept(standby.withGoal(
+                        Goal.atMost("added pause", standby.median("weir") - baseline.median("weir"), 20)));
                 cluster.weir(Place.ONE, "standby", "--off");
                 cluster.awaitRoutes(places);
             }

@@ -30,6 +30,8 @@ record ControlPart(ControlBenchmark benchmark, Optional<Baseline> baseline, Opti
     /** The performance goal for scaling: a tenfold workload may take at most this many times as long. */
     private static final double MAX_GROWTH = 12;
 
+    private static final List<String> TIME_UNITS = List.of("s", "ms");
+
     private static final int MAX_NOTE_LENGTH = 300;
 
     /** The source tree of another Weir version to compare with, and how many times each version is measured. */
@@ -62,9 +64,7 @@ record ControlPart(ControlBenchmark benchmark, Optional<Baseline> baseline, Opti
             rowsBySize.put(size, measured);
             for (int i = 0; i < measured.size(); i++) {
                 Row row = measured.get(i);
-                if (size % 10 == 0
-                        && rowsBySize.containsKey(size / 10)
-                        && row.unit().equals("s")) {
+                if (size % 10 == 0 && rowsBySize.containsKey(size / 10) && TIME_UNITS.contains(row.unit())) {
                     double growth =
                             row.median(WEIR) / rowsBySize.get(size / 10).get(i).median(WEIR);
                     row = row.withGoal(Goal.atMost("weir / a tenth of the size", growth, MAX_GROWTH));

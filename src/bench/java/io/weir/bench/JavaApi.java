@@ -28,7 +28,7 @@ final class JavaApi implements ControlBenchmark {
 
     @Override
     public List<Integer> sizes(Effort effort) {
-        return List.of(LargeConfig.PROXIES);
+        return List.of(LargeConfig.PROXIES / 10, LargeConfig.PROXIES);
     }
 
     @Override

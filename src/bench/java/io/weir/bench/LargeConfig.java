@@ -10,7 +10,8 @@ import java.util.stream.IntStream;
 final class LargeConfig {
 
     static final int PROXIES = 1_000;
-    static final int ROUTES = 10_000;
+    static final int ROUTES_PER_PROXY = 10;
+    static final int ROUTES = ROUTES_PER_PROXY * PROXIES;
     static final int TARGETS = 1_000;
 
     /** The name of the proxy with 10,000 routes and 1,000 targets. It listens on the VIP of {@link Addresses#V4}. */
@@ -26,9 +27,9 @@ final class LargeConfig {
         return large(PROXIES);
     }
 
-    /** Returns the large benchmark configuration with the given number of proxies. */
+    /** Returns the large benchmark configuration with this many proxies, and proportionally many source routes. */
     static String large(int proxies) {
-        String routes = IntStream.range(0, ROUTES)
+        String routes = IntStream.range(0, ROUTES_PER_PROXY * proxies)
                 .mapToObj(i -> "{:source \"11.%d.%d.0/24\" :target {:ip \"172.16.2.2\" :port 8080}}"
                         .formatted(i / 256, i % 256))
                 .collect(Collectors.joining("\n", " :source-routes [", "]"));

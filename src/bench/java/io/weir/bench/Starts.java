@@ -19,13 +19,14 @@ final class Starts implements ControlBenchmark {
     @Override
     public String description() {
         return "From the command 'weir run' of a source tree until the node says that it forwards. With several proxies, one"
-                + " of them has " + LargeConfig.ROUTES + " source routes and a group of " + LargeConfig.TARGETS
+                + " of them has " + LargeConfig.ROUTES_PER_PROXY + " source routes for each proxy, and a group of "
+                + LargeConfig.TARGETS
                 + " targets.";
     }
 
     @Override
     public List<Integer> sizes(Effort effort) {
-        return List.of(1, LargeConfig.PROXIES);
+        return List.of(1, LargeConfig.PROXIES / 10, LargeConfig.PROXIES);
     }
 
     @Override

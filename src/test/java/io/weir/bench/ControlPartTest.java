@@ -13,6 +13,8 @@ import java.util.OptionalInt;
 import java.util.PrimitiveIterator;
 import java.util.stream.DoubleStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ControlPartTest {
 
@@ -62,6 +64,18 @@ class ControlPartTest {
                 .containsExactly(List.of(), List.of(), List.of(Goal.atMost("weir / a tenth of the size", 13, 12)));
     }
 
+    @ParameterizedTest
+    @CsvSource({"s, 1", "ms, 1", "MB, 0"})
+    void only_times_have_a_growth_goal(String unit, int goals) throws Exception {
+        List<Row> rows = new ArrayList<>();
+        FakeBenchmark benchmark =
+                new FakeBenchmark(List.of(1, 10), unit, DoubleStream.of(1, 2).iterator());
+
+        new ControlPart(benchmark, Optional.empty(), OptionalInt.empty()).run(Effort.SHORT, rows::add);
+
+        assertThat(rows.getLast().goals()).hasSize(goals);
+    }
+
     private static Row compareWith(Checkout baseline, int rounds, double... seconds) throws Exception {
         return run(Optional.of(new ControlPart.Baseline(baseline, rounds)), List.of(1), seconds)
                 .getFirst();
@@ -70,13 +84,17 @@ class ControlPartTest {
     private static List<Row> run(Optional<ControlPart.Baseline> baseline, List<Integer> sizes, double... seconds)
             throws Exception {
         List<Row> rows = new ArrayList<>();
-        new ControlPart(new FakeBenchmark(sizes, DoubleStream.of(seconds).iterator()), baseline, OptionalInt.empty())
+        new ControlPart(
+                        new FakeBenchmark(sizes, "s", DoubleStream.of(seconds).iterator()),
+                        baseline,
+                        OptionalInt.empty())
                 .run(Effort.SHORT, rows::add);
         return rows;
     }
 
-    /** A fake benchmark that returns the next of the given durations each time it runs. */
-    private record FakeBenchmark(List<Integer> sizes, PrimitiveIterator.OfDouble seconds) implements ControlBenchmark {
+    /** A fake benchmark that returns the next of the given results each time it runs. */
+    private record FakeBenchmark(List<Integer> sizes, String unit, PrimitiveIterator.OfDouble results)
+            implements ControlBenchmark {
 
         @Override
         public String name() {
@@ -100,11 +118,11 @@ class ControlPartTest {
 
         @Override
         public List<Row> measure(Checkout checkout, int size, Effort effort) {
-            double nextSeconds = seconds.nextDouble();
-            if (Double.isNaN(nextSeconds)) {
+            double result = results.nextDouble();
+            if (Double.isNaN(result)) {
                 throw new IllegalStateException("too large");
             }
-            return List.of(Row.of("work", "s", WEIR, nextSeconds));
+            return List.of(Row.of("work", unit, WEIR, result));
         }
 
         @Override
