@@ -58,7 +58,7 @@ final class ApiKeys {
         } catch (NoSuchFileException missing) {
             // Omit the caught exception, because it quotes the file name. The user may have entered the secret API key
             // as the file name by mistake.
-            throw new IllegalStateException(subject + " does not exist: create it, " + KEY_FORMAT);
+            throw new IllegalStateException(subject + " does not exist: create it; " + KEY_FORMAT);
         } catch (AccessDeniedException e) {
             throw new IllegalStateException(subject + " " + KeyFile.NOT_READABLE, e);
         } catch (IOException e) {

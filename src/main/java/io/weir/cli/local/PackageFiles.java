@@ -28,7 +28,7 @@ public final class PackageFiles {
         Files.writeString(directory.resolve("weir.bash"), cli.bashCompletion());
         Files.writeString(directory.resolve("weir.edn"), Files.readString(Path.of(arguments[1])) + keyReference());
         Files.writeString(directory.resolve("weir.edn.5"), manualPage());
-        AbiCheck.requireCurrentHash();
+        AbiCheck.requireHash(Abi.HASH);
         Files.writeString(directory.resolve("tables"), Abi.HASH + "\n");
     }
 

@@ -20,10 +20,10 @@ public final class AbiCheck {
 
     private AbiCheck() {}
 
-    /** @throws IllegalStateException if the ABI has changed, but {@link Abi#HASH} has not */
-    public static void requireCurrentHash() {
+    /** @throws IllegalStateException if the declared hash is not that of the compiled types */
+    public static void requireHash(String declared) {
         String computed = hash();
-        if (!computed.equals(Abi.HASH)) {
+        if (!computed.equals(declared)) {
             throw new IllegalStateException("the types in bpf/abi have changed: set Abi.HASH to " + computed);
         }
     }

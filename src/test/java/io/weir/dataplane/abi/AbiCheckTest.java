@@ -262,4 +262,10 @@ class AbiCheckTest {
     void the_declared_abi_hash_matches_the_compiled_types() {
         assertThat(AbiCheck.hash()).isEqualTo(Abi.HASH);
     }
+
+    @Test
+    void the_error_for_a_stale_abi_hash_gives_the_new_hash() {
+        assertThatThrownBy(() -> AbiCheck.requireHash("0123456789ab"))
+                .hasMessage("the types in bpf/abi have changed: set Abi.HASH to " + AbiCheck.hash());
+    }
 }
