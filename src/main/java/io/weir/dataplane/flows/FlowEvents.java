@@ -109,17 +109,21 @@ public final class FlowEvents implements EventSource {
                 Event.PACKETS.get(record, FlowAbi.DIRECTION_REPLY),
                 Event.BYTES.get(record, FlowAbi.DIRECTION_REPLY));
         boolean isDeleted = (flags & FlowAbi.FLOW_DELETED) != 0;
-        return new RawEvent.End(duration, jiffies.duration(idle), totals, ending(flags), isDeleted);
+        return new RawEvent.End(
+                duration, jiffies.duration(idle), totals, ending(flags, Event.MODE.getInt(record)), isDeleted);
     }
 
-    private static Ending ending(int flags) {
-        if ((flags & FlowAbi.FLOW_DELETED) != 0) {
-            return (flags & FlowAbi.FLOW_TIMED_OUT) != 0 ? Ending.TIMEOUT : Ending.DELETED;
-        }
+    static Ending ending(int flags, int mode) {
         if ((flags & FlowAbi.FLOW_RESET) != 0) {
             return Ending.RESET;
         }
-        return (flags & StoredFlow.BOTH_FINS) == StoredFlow.BOTH_FINS ? Ending.FIN : Ending.TIMEOUT;
+        boolean hasBothFins = (flags & StoredFlow.BOTH_FINS) == StoredFlow.BOTH_FINS;
+        // In direct server return, the client's FIN sets both flags, although the target may still be sending.
+        boolean mayBeOpen = !hasBothFins || (mode & FlowAbi.MODE_DSR) != 0;
+        if (mayBeOpen && (flags & FlowAbi.FLOW_DELETED) != 0) {
+            return (flags & FlowAbi.FLOW_TIMED_OUT) != 0 ? Ending.TIMEOUT : Ending.DELETED;
+        }
+        return hasBothFins ? Ending.FIN : Ending.TIMEOUT;
     }
 
     @Override

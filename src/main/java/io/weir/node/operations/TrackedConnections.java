@@ -92,7 +92,9 @@ public final class TrackedConnections implements Connections {
         long[] ended = {0};
         forEachMatch(filter, tracked -> {
             batch.add(tracked.flow());
-            ended[0]++;
+            // A hidden flow has already closed or timed out. Its record is still ended, because traffic could revive
+            // it.
+            ended[0] += tracked.isHidden() ? 0 : 1;
             if (batch.size() == END_BATCH) {
                 flows.end(batch);
                 batch.clear();

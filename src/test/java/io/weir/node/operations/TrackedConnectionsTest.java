@@ -89,12 +89,12 @@ class TrackedConnectionsTest {
     }
 
     @Test
-    void timed_out_flows_are_hidden_from_listings_but_can_be_terminated() {
+    void timed_out_flows_are_neither_listed_nor_counted_but_can_be_terminated() {
         track("192.0.2.9", 1, Protocol.TCP, Flow.State.ESTABLISHED, 1, 1);
         table.add(new TrackedFlows.TrackedFlow(table.getFirst().flow(), 1, 1, true, Optional.empty()));
         assertThat(connections.count()).isEqualTo(1);
         assertThat(ports(ALL)).containsExactly(1);
-        assertThat(connections.end(ALL)).isEqualTo(2);
+        assertThat(connections.end(ALL)).isEqualTo(1);
         assertThat(terminated).hasSize(2);
     }
 
