@@ -73,10 +73,10 @@ __noinline int persistence_note(__u32 id)
 		/*
 		 * Only extend the entry's lifetime, without changing its server, in two cases:
 		 * - The entry already points to this flow's target.
-		 * - An operator cleared the entry (family 0) after this flow began. The entry must stay cleared for as
-		 *   long as this flow lasts.
+		 * - The client has moved, or an operator has cleared the entry, since this flow began. The entry must
+		 *   outlast this flow, or the next scan would bind the client to this flow's server again.
 		 */
-		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
+		if (!is_later || (is_same && stored->port == latest.port)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)
 				stored->expires = latest.expires;
 			if (is_later)
@@ -84,8 +84,6 @@ __noinline int persistence_note(__u32 id)
 			stored->changed = latest.changed;
 			return 0;
 		}
-		if (!is_later)
-			return 0;
 		/* Several proxies may share this entry, each with its own timeout. Keep the later expiry time. */
 		if (is_same && (__s32)(stored->expires - latest.expires) > 0)
 			latest.expires = stored->expires;

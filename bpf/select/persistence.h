@@ -16,20 +16,28 @@
 #include "select/members.h"
 #include "select/persistence_key.h"
 
+/* How many Maglev slots to search for a client's server, before searching the group's list of targets. */
+#define SERVER_SLOTS_SEARCHED 256
+
 /*
- * Checks whether the group's nth target is the client's stored server. Returns:
- * - the target's index, if it is that server
- * - 0, if it is another server
- * - -1, at the end of the group
+ * Checks whether the nth candidate is a target on the client's stored server. The candidates begin at the client's
+ * Maglev slot, which spreads the clients over a server's ports. The list of targets follows, because it is complete and
+ * includes draining targets. Returns:
+ * - the target's index, if it is on that server
+ * - 0, if it is on another server
+ * - -1, after the last candidate
  */
-__noinline int member_on_server(struct choice *choice, struct persistence *stored, __u32 n)
+__noinline int candidate_on_server(struct choice *choice, struct persistence *stored, __u32 n)
 {
 	const struct target *target;
 	int index;
 
 	if (!choice || !stored)
 		return -1;
-	index = listed_member(choice->slice, n);
+	if (n < SERVER_SLOTS_SEARCHED)
+		index = slot_target(choice->slice.offset + (choice->slot + n) % choice->slice.size);
+	else
+		index = listed_member(choice->slice, n - SERVER_SLOTS_SEARCHED);
 	target = index < 0 ? NULL : bpf_map_lookup_elem(&targets, &index);
 	return !target ? -1 : same_address(target->address, stored->address) ? index : 0;
 }
@@ -69,11 +77,15 @@ static __always_inline int stored_target(struct choice *choice, struct persisten
 	if (is_latest_target(hashed, stored))
 		return hashed;
 	latest = latest_target(stored);
-	if (latest >= 0 && is_in_list(choice, latest, true))
-		return latest;
+	return latest >= 0 && is_in_list(choice, latest, true) ? latest : -1;
+}
+
+/* Returns the index of a target on the client's stored server, with any port, or -1 if the group has none. */
+static __always_inline int target_on_server(struct choice *choice, struct persistence *stored)
+{
 #pragma clang loop unroll(disable)
-	for (__u32 n = 0; n < MEMBERS_SEARCHED; n++) {
-		int index = member_on_server(choice, stored, n);
+	for (__u32 n = 0; n < SERVER_SLOTS_SEARCHED + MEMBERS_SEARCHED; n++) {
+		int index = candidate_on_server(choice, stored, n);
 
 		if (index)
 			return index;
@@ -110,14 +122,17 @@ __noinline int persistent_target(struct packet *packet, struct service *service,
 		return -1;
 	persistence_key_set(&key, &service->options, packet->family, packet->key.source);
 	stored = bpf_map_lookup_elem(&persistence, &key);
-	index = stored && stored->family && !has_expired(stored) ? stored_target(choice, stored) : -1;
+	if (stored && (!stored->family || has_expired(stored)))
+		stored = NULL;
+	index = stored ? stored_target(choice, stored) : -1;
 	if (index >= 0)
 		return index;
-	if (choice->is_by_client) {
-		if (!same_address(key.client, packet->key.source))
-			choice->slot = prefix_slot(packet, key.client, choice->slice.size, settings);
-		return -1;
-	}
+	/* Hashing by client and the search below both need the slot of the client's prefix. */
+	if (stored || (choice->is_by_client && !same_address(key.client, packet->key.source)))
+		choice->slot = prefix_slot(packet, key.client, choice->slice.size, settings);
+	index = stored ? target_on_server(choice, stored) : -1; /* the stored port may belong to another proxy */
+	if (index >= 0 || choice->is_by_client)
+		return index;
 	choice->client = hash_mix(hash_mix(settings->table_key ^ key.group, hash_pair(key.client[0], key.client[1])),
 				  hash_pair(key.client[2], key.client[3])) >>
 			 32;

@@ -51,4 +51,12 @@ final class ExpiryTimer {
             return NodeAbi.Expiry.LAYOUT.field(field).get(expiry);
         }
     }
+
+    /** Lets time pass, and waits until the expiry timer has examined all flows. */
+    static void scanAfter(PacketScript script, double seconds) {
+        script.advanceTime(seconds);
+        script.path().objects().startExpiry();
+        awaitFullScan(script);
+        script.path().invalidateCounters();
+    }
 }

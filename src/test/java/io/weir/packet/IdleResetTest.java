@@ -59,10 +59,10 @@ class IdleResetTest extends PacketNamespaceTest {
             // This packet comes too soon to update the flow's timestamp, which has a resolution of one second. That
             // rounding must not shorten the idle timeout.
             script.sendRequest(script.tcp(CLIENT, VIP, ACK));
-            expireAfter(script, TIMEOUT_SECONDS - 0.1);
+            ExpiryTimer.scanAfter(script, TIMEOUT_SECONDS - 0.1);
             assertThat(isReset(script, CLIENT, VIP)).isFalse();
 
-            expireAfter(script, 0.3);
+            ExpiryTimer.scanAfter(script, 0.3);
             assertThat(isReset(script, CLIENT, VIP)).isTrue();
             Map<Integer, List<Integer>> events = flagsOfEvents(script);
             assertThat(events.get(NodeAbi.EVENT_CLOSED)).containsExactly(TIMED_OUT_FLAGS);
@@ -88,7 +88,7 @@ class IdleResetTest extends PacketNamespaceTest {
             script.advanceTime(TIMEOUT_SECONDS - 1);
             script.sendReply(script.tcp(TARGET, CLIENT, ACK));
             script.sendRequest(script.tcp(OTHER_CLIENT, VIP, ACK));
-            expireAfter(script, TIMEOUT_SECONDS - 1);
+            ExpiryTimer.scanAfter(script, TIMEOUT_SECONDS - 1);
             assertThat(isReset(script, CLIENT, VIP)).isFalse();
             assertThat(isReset(script, OTHER_CLIENT, VIP)).isFalse();
             assertThat(isReset(script, Role.FAR_CLIENT, VIP)).isTrue();
@@ -122,7 +122,7 @@ class IdleResetTest extends PacketNamespaceTest {
                             Side.CLIENTS,
                             script.tcp(OTHER_CLIENT, OTHER_VIP, ACK).frame(),
                             0);
-            expireAfter(script, Setup.UDP_SECONDS + 2);
+            ExpiryTimer.scanAfter(script, Setup.UDP_SECONDS + 2);
             assertThat(isReset(script, CLIENT, VIP)).isTrue();
             assertThat(script.flow(CLIENT, VIP, UDP).orElseThrow().state()).isEqualTo(State.SILENT);
             assertThat(script.flow(OTHER_CLIENT, OTHER_VIP, TCP).orElseThrow().state())
@@ -139,7 +139,7 @@ class IdleResetTest extends PacketNamespaceTest {
             script.sendRequest(script.tcp(CLIENT, VIP, FIN | ACK));
             script.handshake(OTHER_CLIENT, VIP, TARGET);
             script.sendRequest(script.tcp(OTHER_CLIENT, VIP, RST));
-            expireAfter(script, RESET_AFTER_SECONDS);
+            ExpiryTimer.scanAfter(script, RESET_AFTER_SECONDS);
             assertThat(isReset(script, CLIENT, VIP)).isTrue();
             assertThat(flagsOfEvents(script).get(NodeAbi.EVENT_CLOSED))
                     .containsExactlyInAnyOrder(TIMED_OUT_FLAGS | CloseFlags.CLIENT_FIN, CloseFlags.RESET);
@@ -152,9 +152,9 @@ class IdleResetTest extends PacketNamespaceTest {
             script.setPooling(resetOnIdle(TIMEOUT_SECONDS).withLimits(Map.of(TARGET, 1)));
             script.configure(setup -> Pooling.withRotation(setup, TARGET));
             script.handshake();
-            expireAfter(script, TIMEOUT_SECONDS + 0.5);
+            ExpiryTimer.scanAfter(script, TIMEOUT_SECONDS + 0.5);
             script.fromClient(script.syn(OTHER_CLIENT, VIP)).dropped(Reason.TARGET_FULL);
-            expireAfter(script, 0.6);
+            ExpiryTimer.scanAfter(script, 0.6);
             script.handshake(OTHER_CLIENT, VIP, TARGET);
         });
     }
@@ -165,8 +165,8 @@ class IdleResetTest extends PacketNamespaceTest {
             int timeoutSeconds = Setup.TCP_RETENTION_SECONDS + 100;
             script.setPooling(resetOnIdle(timeoutSeconds));
             script.handshake();
-            expireAfter(script, timeoutSeconds + 0.5);
-            expireAfter(script, 0.6);
+            ExpiryTimer.scanAfter(script, timeoutSeconds + 0.5);
+            ExpiryTimer.scanAfter(script, 0.6);
             assertThat(isReset(script, CLIENT, VIP)).isTrue();
         });
     }
@@ -176,19 +176,19 @@ class IdleResetTest extends PacketNamespaceTest {
         run(Family.V4, script -> {
             script.setPooling(resetOnIdle(TIMEOUT_SECONDS));
             script.addReplica(TCP);
-            expireAfter(script, 2 * TIMEOUT_SECONDS);
+            ExpiryTimer.scanAfter(script, 2 * TIMEOUT_SECONDS);
             assertThat(script.path().replicas().claim(PeerFlows.PEER, _ -> true))
                     .isOne();
             // A flow that was just taken over may only seem idle, because its packets may still go through the peer.
             // This node must not reset the flow before it has seen a packet itself.
-            expireAfter(script, 2 * TIMEOUT_SECONDS);
+            ExpiryTimer.scanAfter(script, 2 * TIMEOUT_SECONDS);
             assertThat(isReset(script, CLIENT, VIP)).isFalse();
             script.path()
                     .process(
                             Hook.XDP, Side.CLIENTS, script.tcp(CLIENT, VIP, ACK).frame(), 0);
-            expireAfter(script, TIMEOUT_SECONDS - 1);
+            ExpiryTimer.scanAfter(script, TIMEOUT_SECONDS - 1);
             assertThat(isReset(script, CLIENT, VIP)).isFalse();
-            expireAfter(script, 2.1);
+            ExpiryTimer.scanAfter(script, 2.1);
             assertThat(isReset(script, CLIENT, VIP)).isTrue();
         });
     }
@@ -256,14 +256,6 @@ class IdleResetTest extends PacketNamespaceTest {
             PoolAbi.ProxyOptions.RESETS_IDLE.set(options, 0);
             map.update(SetupWriter.intSegment(proxy, arena), options);
         }
-    }
-
-    /** Lets time pass, and waits until the expiry timer has examined all flows. */
-    private static void expireAfter(PacketScript script, double seconds) {
-        script.advanceTime(seconds);
-        script.path().objects().startExpiry();
-        ExpiryTimer.awaitFullScan(script);
-        script.path().invalidateCounters();
     }
 
     /** Whether the idle timeout has reset the connection. Throws if the connection is not in the flow table. */

@@ -335,7 +335,7 @@ final class PoolRows {
         sendAck(script, port, target);
     }
 
-    private static void resetFromTarget(PacketScript script, int port, Role target) {
+    static void resetFromTarget(PacketScript script, int port, Role target) {
         Packet reset = toPort(script, port, script.tcp(target, CLIENT, RST));
         script.fromTarget(reset).counting(target, Count.EARLY_RESETS).sent(script.returned(reset));
     }
