@@ -155,9 +155,39 @@ class ResetBothEndsTest {
         }
     }
 
-    /** Runs last, because it disconnects the client. */
     @Test
     @Order(3)
+    void a_restart_keeps_the_connections_of_a_failed_target_that_serves_as_the_last_resort() throws IOException {
+        String proxies = """
+                {:name "last" :listen {:address "192.0.2.80" :port 8007} :on-unhealthy :reset :default-target "192.0.2.21:8001"
+                 :health-check {:port 8009 :interval-ms 1000 :unhealthy-threshold 1}}
+                {:name "other" :listen {:address "192.0.2.80" :port 8008} :on-unhealthy :reset
+                 :default-target ["192.0.2.21:8005" {:ip "192.0.2.22" :port 8001 :backup true}]}
+                """;
+        try (Backend _ = Backend.start(server, "check", 8009)) {
+            configure(proxies, "auto");
+            lab.autoClose(EchoClient.tcp(client, "192.0.2.80", 8007)).requestDetails();
+        }
+        Await.until("the failure has reset the connection", () -> client.establishedCount() == 0);
+
+        try (EchoClient lastResort = EchoClient.tcp(client, "192.0.2.80", 8007);
+                EchoClient other = EchoClient.tcp(client, "192.0.2.80", 8008)) {
+            lastResort.requestDetails();
+            other.requestDetails();
+            weir.stopSharedNode();
+            configure(proxies, "auto");
+            // The reset of the other connection shows that the new process has looked for failed targets.
+            new LabAdminClient(balancer).put("health/other/192.0.2.21:8005", "{\"status\":\"unhealthy\"}");
+            Await.until("a connection is reset", () -> client.establishedCount() < 2);
+
+            assertThat(lastResort.requestDetails().server()).isEqualTo("web");
+        }
+        Await.until("the server has closed its ends", () -> server.establishedCount() == 0);
+    }
+
+    /** Runs last, because it disconnects the client. */
+    @Test
+    @Order(4)
     void terminating_a_connection_sends_an_rst_to_each_reachable_end() throws IOException {
         configure(PROXIES, "auto");
         LabAdminClient console = new LabAdminClient(balancer);

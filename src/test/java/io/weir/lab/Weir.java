@@ -136,6 +136,12 @@ final class Weir {
         }
     }
 
+    /** Stops the shared node, so that the next {@link #runOrReconfigure} starts a new one. */
+    void stopSharedNode() {
+        sharedNode().stop();
+        sharedNode = Optional.empty();
+    }
+
     /** The process that {@link #runOrReconfigure} has started. */
     Program sharedNode() {
         return sharedNode.orElseThrow();

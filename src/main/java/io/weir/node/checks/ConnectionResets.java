@@ -56,6 +56,7 @@ public final class ConnectionResets {
     }
 
     public void awaitAndReset() throws InterruptedException {
+        boolean isFirstScan = snapshot.settings().isEmpty();
         snapshot = engine.awaitAfter(snapshot.generation(), MAX_WAIT);
         State state = engine.state();
         Set<Integer> resetProxies = new HashSet<>();
@@ -90,13 +91,17 @@ public final class ConnectionResets {
             countActive(key -> resetProxies.contains(key.proxy()) && !healthy.contains(key), failed);
         }
         // Find the targets whose connections must be reset:
-        // - a target that has just failed;
+        // - a target that has just failed. At the first scan, a last resort is exempt, because it failed before the
+        // restart;
         // - an out-of-service target that has gained connections, because this node took them over from a peer;
         // - a failed target that was serving as a last resort until now.
         Set<Place> due = new HashSet<>();
         failed.forEach((key, count) -> {
             Long previous = countsAtLastScan.get(key);
-            if (previous == null || (!serving.contains(key) && (count > previous || lastResorts.contains(key)))) {
+            boolean isDue = serving.contains(key)
+                    ? previous == null && !isFirstScan
+                    : previous == null || count > previous || lastResorts.contains(key);
+            if (isDue) {
                 due.add(key);
             }
         });
