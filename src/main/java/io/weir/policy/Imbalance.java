@@ -61,14 +61,14 @@ public record Imbalance(List<Load> loads, int reconnecting) {
     }
 
     /**
-     * Whether each target is close to its fair share of connections. The tolerance is {@code percent}, but at least one
+     * Whether each target is close to its fair share of connections. The tolerance is {@link #TOLERANCE_PERCENT}, but at least one
      * connection.
      */
-    public boolean isWithin(int percent) {
+    public boolean isTolerable() {
         int[] shares = shares();
         return IntStream.range(0, shares.length)
-                .allMatch(i ->
-                        Math.abs(loads.get(i).open() - shares[i]) <= Math.max(1, (long) shares[i] * percent / 100));
+                .allMatch(i -> Math.abs(loads.get(i).open() - shares[i])
+                        <= Math.max(1, (long) shares[i] * TOLERANCE_PERCENT / 100));
     }
 
     /** Returns temporary weights that send new connections only to underloaded targets. */

@@ -30,8 +30,7 @@ class ImbalanceTest {
     @ParameterizedTest
     @CsvSource({"105 95, true", "106 94, false", "3 1, true", "4 0, false", "1 0, true"})
     void an_imbalance_of_one_connection_or_five_percent_is_tolerated(String open, boolean isBalanced) {
-        assertThat(imbalance("1 1", open, "- -", 0).isWithin(Imbalance.TOLERANCE_PERCENT))
-                .isEqualTo(isBalanced);
+        assertThat(imbalance("1 1", open, "- -", 0).isTolerable()).isEqualTo(isBalanced);
     }
 
     @Test

@@ -63,11 +63,12 @@ final class TargetPool {
     }
 
     boolean isBalanced() {
-        return imbalance(0).isWithin(Imbalance.TOLERANCE_PERCENT);
+        return imbalance(0).isTolerable();
     }
 
+    /** Whether steering can end, because all clients have reconnected or every target has exactly its share. */
     boolean isSettled() {
-        return missingClients() == 0 || imbalance(0).isWithin(0);
+        return missingClients() == 0 || IntStream.of(imbalance(0).surplus()).allMatch(count -> count == 0);
     }
 
     /** Returns how many connections each target has in excess of its fair share. */

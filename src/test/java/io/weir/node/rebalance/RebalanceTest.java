@@ -59,6 +59,17 @@ class RebalanceTest extends RebalanceFixture {
     }
 
     @Test
+    void a_small_rebalance_steers_new_connections_until_its_clients_have_reconnected() {
+        openConnections(3, 3, 0);
+
+        RebalanceView result = run(start(), 5_000);
+
+        assertThat(result.targets())
+                .extracting(RebalanceTargetView::connections)
+                .containsExactly(2, 2, 2);
+    }
+
+    @Test
     void a_rebalance_times_out_if_clients_never_reconnect() {
         openConnections(150, 150, 0);
         int[] before = table();
