@@ -279,7 +279,8 @@ static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch,
 	    !(flags & FLOW_CLOSED_BY_TARGET || scratch->packet.tcp_flags & (TCP_SYN | TCP_RST)))
 		return false;
 	newer = flow_at(flow_find(&scratch->entry, DIRECTION_REPLY, HALF_OPEN));
-	return newer && (!is_established || mode_proxies_handshake(flow) || mode_is_single_use(newer));
+	return newer &&
+	       (!is_established || flags & FLOW_RESET || mode_proxies_handshake(flow) || mode_is_single_use(newer));
 }
 
 /*

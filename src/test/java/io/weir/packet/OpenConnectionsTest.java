@@ -37,6 +37,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that counters and connection listings agree on when a connection is open. Also tests that each proxy is counted
@@ -71,6 +72,24 @@ class OpenConnectionsTest extends PacketNamespaceTest {
             assertOpen(script, 1);
             script.sendReply(script.tcp(TARGET, CLIENT, RST));
             assertOpen(script, 0);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void a_client_that_reconnects_from_the_same_port_after_its_rst_counts_toward_the_limit_until_its_next_rst(
+            int pauseSeconds) {
+        run(Family.V4, script -> {
+            PoolRows.setPool(script, Pooling.NONE.withLimits(Map.of(TARGET, 1)), TARGET);
+            for (int connection = 0; connection < 3; connection++) {
+                send(script, Side.CLIENTS, script.syn(CLIENT, VIP));
+                send(script, Side.SERVERS, script.synAck(TARGET, CLIENT));
+                send(script, Side.CLIENTS, script.tcp(CLIENT, VIP, ACK));
+                assertOpen(script, 1);
+                send(script, Side.CLIENTS, script.tcp(CLIENT, VIP, RST));
+                assertOpen(script, 0);
+                script.advanceTime(pauseSeconds);
+            }
         });
     }
 
