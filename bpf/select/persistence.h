@@ -20,8 +20,17 @@
 #define SERVER_SLOTS_SEARCHED 256
 
 /*
- * Checks whether the nth candidate is a target on the client's stored server. The candidates begin at the client's
- * Maglev slot, which spreads the clients over a server's ports. The list of targets follows, because it is complete and
+ * Returns the nth slot of a pseudorandom sequence that begins at the client's slot. Consecutive slots would favor one
+ * port of a server, because a round robin table lists the targets in order.
+ */
+static __always_inline __u32 nth_random_slot(const struct choice *choice, __u32 n)
+{
+	return n ? (hash_mix(hash_mix(0, choice->slot), n) >> 32) * choice->slice.size >> 32 : choice->slot;
+}
+
+/*
+ * Checks whether the nth candidate is a target on the client's stored server. The first candidates come from the Maglev
+ * table, which spreads the clients over a server's ports. The list of targets follows, because it is complete and
  * includes draining targets. Returns:
  * - the target's index, if it is on that server
  * - 0, if it is on another server
@@ -35,7 +44,7 @@ __noinline int candidate_on_server(struct choice *choice, struct persistence *st
 	if (!choice || !stored)
 		return -1;
 	if (n < SERVER_SLOTS_SEARCHED)
-		index = slot_target(choice->slice.offset + (choice->slot + n) % choice->slice.size);
+		index = slot_target(choice->slice.offset + nth_random_slot(choice, n));
 	else
 		index = listed_member(choice->slice, n - SERVER_SLOTS_SEARCHED);
 	target = index < 0 ? NULL : bpf_map_lookup_elem(&targets, &index);
@@ -65,8 +74,8 @@ static __always_inline bool is_latest_target(int index, const struct persistence
 }
 
 /*
- * Returns the index of the target that a session persistence entry points to. Returns -1 if that target has failed or
- * has left the group. A draining target is still returned, so that it keeps its clients.
+ * Returns the index of the target with the stored address and port. Returns -1 if that target has failed or is not in
+ * the group. A draining target is still returned, so that it keeps its clients.
  */
 static __always_inline int stored_target(struct choice *choice, struct persistence *stored)
 {

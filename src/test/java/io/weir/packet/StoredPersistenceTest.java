@@ -16,6 +16,8 @@ import io.weir.testing.KernelTest;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -53,23 +55,24 @@ class StoredPersistenceTest extends PacketNamespaceTest {
     void clients_are_spread_over_their_servers_ports_if_the_stored_port_is_not_in_the_pool(Family family) {
         run(family, script -> {
             IpAddress base = CLIENT.address(family);
-            List<IpAddress> clients = IntStream.range(128, 160)
+            List<IpAddress> clients = IntStream.range(128, 248)
                     .mapToObj(host -> new IpAddress(family, base.high(), (base.low() & ~0xffL) + host))
                     .toList();
             PoolRows.setPool(script, STORED, TARGET);
             clients.forEach(client -> connect(script, client));
 
-            List<Integer> pool = List.of(
-                    addPort(script, FIRST_UNUSED_INDEX, 9001),
-                    addPort(script, FIRST_UNUSED_INDEX + 1, 9002),
-                    Setup.index(OTHER_TARGET, family));
-            List<Integer> slots = IntStream.range(0, 300)
+            // As in a round robin table, the server's two ports have adjacent slots.
+            List<Integer> pool = new ArrayList<>(Collections.nCopies(6, Setup.index(OTHER_TARGET, family)));
+            pool.add(addPort(script, FIRST_UNUSED_INDEX, 9001));
+            pool.add(addPort(script, FIRST_UNUSED_INDEX + 1, 9002));
+            List<Integer> slots = IntStream.range(0, 256)
                     .mapToObj(slot -> pool.get(slot % pool.size()))
                     .toList();
             script.configure(setup -> setup.withSlots(new Slice(Setup.GROUP, family), slots));
 
             List<Integer> ports = selectedPorts(script, clients, 2);
             assertThat(ports).containsOnly(9001, 9002);
+            assertThat(Collections.frequency(ports, 9001)).isBetween(clients.size() / 3, 2 * clients.size() / 3);
             assertThat(selectedPorts(script, clients, 3)).isEqualTo(ports);
         });
     }
