@@ -279,6 +279,7 @@ static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch,
 	    !(flags & FLOW_CLOSED_BY_TARGET || scratch->packet.tcp_flags & (TCP_SYN | TCP_RST)))
 		return false;
 	newer = flow_at(flow_find(&scratch->entry, DIRECTION_REPLY, HALF_OPEN));
+	/* After a client's RST, the new flow needs the SYN-ACK even from the same target, to finish its handshake. */
 	return newer &&
 	       (!is_established || flags & FLOW_RESET || mode_proxies_handshake(flow) || mode_is_single_use(newer));
 }

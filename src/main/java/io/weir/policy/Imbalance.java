@@ -61,8 +61,8 @@ public record Imbalance(List<Load> loads, int reconnecting) {
     }
 
     /**
-     * Whether each target is close to its fair share of connections. The tolerance is {@link #TOLERANCE_PERCENT}, but at least one
-     * connection.
+     * Whether each target is close to its fair share of connections. The tolerance is
+     * {@link #TOLERANCE_PERCENT}, but at least one connection.
      */
     public boolean isTolerable() {
         int[] shares = shares();

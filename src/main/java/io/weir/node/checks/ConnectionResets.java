@@ -91,8 +91,7 @@ public final class ConnectionResets {
             countActive(key -> resetProxies.contains(key.proxy()) && !healthy.contains(key), failed);
         }
         // Find the targets whose connections must be reset:
-        // - a target that has just failed. At the first scan, a last resort is exempt, because it failed before the
-        // restart;
+        // - a target that has just failed, except for a last resort at the first scan, whose failure may be old;
         // - an out-of-service target that has gained connections, because this node took them over from a peer;
         // - a failed target that was serving as a last resort until now.
         Set<Place> due = new HashSet<>();

@@ -92,8 +92,7 @@ public final class TrackedConnections implements Connections {
         long[] ended = {0};
         forEachMatch(filter, tracked -> {
             batch.add(tracked.flow());
-            // A hidden flow has already closed or timed out. Its record is still ended, because traffic could revive
-            // it.
+            // A hidden flow has already closed or timed out, and is ended only so that traffic cannot revive it.
             ended[0] += tracked.isHidden() ? 0 : 1;
             if (batch.size() == END_BATCH) {
                 flows.end(batch);

@@ -59,7 +59,7 @@ class RebalanceTest extends RebalanceFixture {
     }
 
     @Test
-    void a_small_rebalance_steers_new_connections_until_its_clients_have_reconnected() {
+    void a_small_rebalance_keeps_steering_while_a_target_lacks_its_share() {
         openConnections(3, 3, 0);
 
         RebalanceView result = run(start(), 5_000);
