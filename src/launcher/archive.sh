@@ -52,6 +52,7 @@ write_training_files() {
 training_config() {
     cat <<-EDN
 	{:proxies [{:name "web" :listen {:interfaces ["front"] :address "192.0.2.80" :port 80}
+	            :source-routes [{:source "10.1.0.0/16" :target "10.0.0.1:80"} {:source "10.2.0.0/16" :target "10.0.0.2:80"}]
 	            :default-target [{:ip "10.0.0.1" :port 80 :weight 50} {:ip "10.0.0.2" :port 80 :weight 50}]}
 	           {:name "checked" :mode :full-nat :listen {:interfaces ["front"] :address "192.0.2.80" :port 81}
 	            :health-check {:type :http :path "/health"} :default-target {:ip "10.0.0.254" :port 9090}}]

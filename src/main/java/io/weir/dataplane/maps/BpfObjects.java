@@ -70,6 +70,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
     private final Map<String, String> loadErrors = new ConcurrentHashMap<>();
     private final ObjectFiles files;
     private final Sizes sizes;
+    private CompletableFuture<?> mapCreation = CompletableFuture.allOf();
     private boolean isClosed;
 
     private BpfObjects(ObjectFiles files, Sizes sizes) {
@@ -88,11 +89,15 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         BpfObjects objects = new BpfObjects(files, sizes);
         try {
             existing.forEach((name, map) -> objects.maps.put(name, map.duplicate()));
-            objects.createMaps(Abi.maps());
+            // The kernel takes up to 100 ms to zero the maps. Meanwhile, the programs' threads open their objects.
+            objects.mapCreation = CompletableFuture.runAsync(
+                    () -> objects.createMaps(Abi.maps()),
+                    Thread.ofPlatform().name("weir-maps").daemon()::start);
             // Start the ingress program last, so that awaitEgressOnTwoCpus() knows whether XDP is used.
             objects.startupPrograms().filter(name -> !name.equals(INGRESS)).forEach(objects::preload);
             xdpPrograms.get().forEach(objects::preload);
             objects.startupPrograms().forEach(objects::preload);
+            await(objects.mapCreation);
             return objects;
         } catch (RuntimeException e) {
             objects.close();
@@ -141,12 +146,18 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         CompletableFuture<BpfProgram> program = loadAsync(name);
         try {
             // Wait without the lock, so that a slow load does not delay the users of other programs.
-            return program.join();
+            return await(program);
+        } catch (KernelException e) {
+            // Do not cache the failure, because it may be a temporary lack of memory.
+            programs.remove(name, program);
+            throw e;
+        }
+    }
+
+    private static <T> T await(CompletableFuture<T> task) {
+        try {
+            return task.join();
         } catch (CompletionException e) {
-            if (e.getCause() instanceof KernelException) {
-                // Do not cache the failure, because it may be a temporary lack of memory.
-                programs.remove(name, program);
-            }
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
         }
     }
@@ -252,6 +263,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         try (Arena arena = Arena.ofConfined();
                 BpfObject object =
                         BpfObject.open(objectName, patch.apply(files.elf(objectName, arena)), KernelTypes.FILE)) {
+            await(mapCreation);
             shareWith(object);
             programs(objectName).forEach(program -> object.program(program).autoload(program.equals(name)));
             if (name.equals(INGRESS) || objectName.equals(XDP_OBJECT)) {
@@ -277,6 +289,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
     @Override
     public synchronized void close() {
         isClosed = true;
+        mapCreation.handle((_, _) -> true).join(); // startLoading() reports a failure
         // Wait for programs that are still loading, because they need the maps.
         for (CompletableFuture<BpfProgram> program : programs.values()) {
             if (program.handle((_, e) -> e == null).join()) {

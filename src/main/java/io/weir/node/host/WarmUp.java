@@ -6,6 +6,8 @@ import io.weir.linux.bpf.BpfObject;
 import io.weir.linux.bpf.KernelTypes;
 import io.weir.model.Interrupts;
 import java.lang.invoke.MethodHandles;
+import java.security.SecureRandom;
+import java.util.TimeZone;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.LoggerFactory;
 
@@ -42,6 +44,8 @@ public final class WarmUp {
         return CompletableFuture.runAsync(
                 () -> {
                     initialize(KernelTypes.class);
+                    new SecureRandom().nextLong(); // the flow table needs a hash key
+                    TimeZone.getDefault(); // the log needs the local time
                     task.run();
                 },
                 work -> newThread(work).start());
