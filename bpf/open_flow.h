@@ -12,6 +12,9 @@
 #include "select/pool.h"
 #include "unconfirmed.h"
 
+/* Long enough for a client's first retransmission of its SYN, which comes after 1 s. */
+#define SYN_ACK_GRACE_SECONDS 2
+
 /*
  * Initializes an entry as a new flow of this listener, from the flow's first packet. The entry's target must be
  * assigned already.
@@ -125,6 +128,16 @@ static __always_inline bool may_move(const struct packet *packet, const struct f
 }
 
 /*
+ * Whether the client may still receive the target's SYN-ACK. If so, the flow must keep its target even after a drain,
+ * because another target would answer the client's ACK with an RST. The time limit lets a flow leave a dead target.
+ */
+static __always_inline bool is_recently_accepted(const struct flow *flow, const struct settings *settings)
+{
+	return flow->state == FLOW_SYN_RECEIVED &&
+	       elapsed(flow->created, jiffies()) < SYN_ACK_GRACE_SECONDS * settings->hz;
+}
+
+/*
  * Handles a retransmission on a half-open flow, and decides whether to try another target. "chosen" is the target that
  * a new flow would get.
  */
@@ -140,7 +153,7 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 	entry = &scratch->entry;
 	packet = &scratch->packet;
 	movable = may_move(packet, &entry->flow);
-	served = entry->flow.target == chosen ||
+	served = entry->flow.target == chosen || is_recently_accepted(&entry->flow, settings) ||
 		 may_serve(packet, entry->flow.target, is_udp(packet) ? SERVES_DATAGRAMS : SERVES_NEW);
 	/*
 	 * The client may already be connected to this target from the same port, through another VIP. The replies of

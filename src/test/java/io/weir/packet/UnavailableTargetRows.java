@@ -88,6 +88,26 @@ final class UnavailableTargetRows {
                     disableTarget(script);
                     script.fromClient(syn).counting(OTHER_TARGET, Count.SYNS).sent(script.forwarded(syn, OTHER_TARGET));
                 }),
+                Row.of("a retransmitted SYN stays with an unavailable target that has sent its SYN-ACK", script -> {
+                            disableTargetAfterSynAck(script);
+                            script.advanceTime(1);
+                            script.sendRequest(script.syn(CLIENT, VIP));
+                            Packet ack = script.tcp(CLIENT, VIP, ACK);
+                            script.fromClient(ack)
+                                    .counting(Count.HANDSHAKES)
+                                    .confirming(TARGET, Setup.PROXY)
+                                    .sent(script.forwarded(ack));
+                        })
+                        .atAllHooks(),
+                Row.of(
+                        "after two seconds, a retransmitted SYN leaves an unavailable target despite its SYN-ACK",
+                        script -> {
+                            disableTargetAfterSynAck(script);
+                            script.advanceTime(1);
+                            script.sendRequest(script.syn(CLIENT, VIP));
+                            script.advanceTime(1);
+                            startNewHandshake(script);
+                        }),
                 Row.of("a retransmitted SYN is refused if no target is left", script -> {
                             Packet syn = script.syn(CLIENT, VIP);
                             script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
@@ -191,6 +211,13 @@ final class UnavailableTargetRows {
     /** Takes TARGET out of service, so that all new connections go to OTHER_TARGET. */
     static void disableTarget(PacketScript script) {
         script.configure(setup -> setup.withTargets(Setup.GROUP, OTHER_TARGET).withholding(false, TARGET));
+    }
+
+    private static void disableTargetAfterSynAck(PacketScript script) {
+        Packet syn = script.syn(CLIENT, VIP);
+        script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
+        script.sendReply(script.synAck(TARGET, CLIENT));
+        disableTarget(script);
     }
 
     /** The client opens a connection, and OTHER_TARGET answers. */

@@ -217,6 +217,7 @@ final class FlowSetupModel {
         boolean movable = !packet.isLaterFragment && !isPickedUp(halfOpen) && (halfOpen.state != State.GUEST || !isSyn);
         boolean replyKeyTaken = movable && state.isReplyKeyTaken(halfOpen);
         boolean keepsTarget = halfOpen.target == chosen
+                || halfOpen.state == State.SYN_RECEIVED && state.now - halfOpen.created < 2 * Setup.HZ
                 || selection.mayServe(
                         listener,
                         packet,
