@@ -153,7 +153,9 @@ static __always_inline enum reason select_target(const struct packet *packet, co
 	enum reason reason;
 	int index;
 
-	if (service->flags & SERVICE_MAY_DENY && is_denied((struct packet *)packet, (struct service *)service))
+	/* With SNI routing, answer_syn() has already admitted the client, whose connection is established by now. */
+	if (service->flags & SERVICE_MAY_DENY && !hook_made_syn() &&
+	    is_denied((struct packet *)packet, (struct service *)service))
 		return REASON_DENIED;
 	reason = select_slot(packet, service, settings, choice);
 	if (reason)

@@ -27,6 +27,7 @@ class LeastLoadedTest {
     private static final String SOURCE = """
             #include "select/pool.h"
             static __always_inline const struct route *hook_route(void) { return NULL; }
+            static __always_inline bool hook_made_syn(void) { return false; }
             struct {
                 __uint(type, BPF_MAP_TYPE_ARRAY);
                 __uint(map_flags, BPF_F_MMAPABLE);

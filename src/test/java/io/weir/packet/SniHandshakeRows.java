@@ -13,12 +13,14 @@ import static io.weir.stats.Reason.HELLO_DROPPED;
 import static io.weir.stats.Reason.HELLO_TAKEN;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.model.Cidr;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.SniTables.Outcome;
 import io.weir.stats.Reason;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /**
@@ -350,6 +352,17 @@ final class SniHandshakeRows {
 
     private static List<Row> limits() {
         return List.of(
+                SniFixture.row(
+                        "a client that is denied after its TCP handshake keeps its connection",
+                        (script, connection) -> {
+                            connection.clientHandshake();
+                            script.setPooling(Pooling.NONE.withAccess(
+                                    Map.of(new Cidr(Role.CLIENT.address(script.family()), 0), false)));
+                            connection.expectSynToTarget(connection.hello(), Outcome.ROUTED);
+                            connection.completeTargetHandshake();
+                            script.fromClient(connection.next().syn()).dropped(Reason.DENIED);
+                        },
+                        Reason.DENIED),
                 SniFixture.row(
                         "only a verified client uses up its rate limit, and gets no cookie beyond it",
                         (script, connection) -> {
