@@ -11,6 +11,7 @@ import io.weir.config.ConfigFile;
 import io.weir.config.ConfigParts;
 import io.weir.engine.RefusedException;
 import io.weir.engine.facts.ClusterUpdate;
+import io.weir.engine.facts.DrainPeers;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.TargetCounters;
@@ -150,7 +151,7 @@ public final class AdminFixture implements AutoCloseable {
      * counts.
      */
     public void setPendingPeers(NodeId... peers) {
-        engine.report(ClusterUpdate.ofDraining(new NodeId("lb-1"), Set.of(peers)));
+        engine.report(ClusterUpdate.ofDraining(new NodeId("lb-1"), DrainPeers.allAlive(Set.of(peers))));
     }
 
     private final Connections connections = new TrackedConnections(flows, FakeFlows.indexLookup());

@@ -2,6 +2,8 @@ package io.weir.cluster.facts;
 
 import io.weir.cluster.facts.FactFrame.Count;
 import io.weir.engine.Conditions;
+import io.weir.engine.facts.DrainPeers;
+import io.weir.engine.facts.StateMaps;
 import io.weir.flow.Replication;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
@@ -50,7 +52,7 @@ public final class DrainWait {
     /** The peers that have died or left, each with the time at which this node stops waiting for its connections. */
     private final Map<NodeId, Long> departed = new TreeMap<>();
 
-    private Set<NodeId> participants = Set.of();
+    private DrainPeers participants = DrainPeers.NONE;
     private long holdMs = MIN_HOLD_MS;
     private Predicate<NodeId> hasUnclaimedFlows = _ -> false;
 
@@ -86,7 +88,7 @@ public final class DrainWait {
      * connections.
      */
     void restore(Set<NodeId> peers, Conditions conditions, long now) {
-        participants = peers;
+        participants = DrainPeers.allAlive(peers);
         if (isShared) {
             peers.forEach(peer -> departed.put(peer, now + holdMs));
         }
@@ -208,13 +210,9 @@ public final class DrainWait {
     }
 
     private void reportParticipants() {
-        Set<NodeId> current = new TreeSet<>();
-        if (isShared) {
-            current.addAll(departed.keySet());
-            livePeers.keySet().stream()
-                    .filter(id -> livePeers.getOrDefault(id, false))
-                    .forEach(current::add);
-        }
+        Set<NodeId> awaited = StateMaps.keys(livePeers, takesPart -> takesPart);
+        awaited.addAll(departed.keySet());
+        DrainPeers current = isShared ? new DrainPeers(awaited, livePeers.containsValue(true)) : DrainPeers.NONE;
         if (!current.equals(participants)) {
             participants = current;
             listener.participants(current);

@@ -2,6 +2,7 @@ package io.weir.cluster.facts;
 
 import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.ClusterUpdate.PeerCounts;
+import io.weir.engine.facts.DrainPeers;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HybridTime;
@@ -40,7 +41,7 @@ public record EngineFactListener(
     }
 
     /** Reports the peers that take part in drains. A drain waits for the connections on all of these peers to end. */
-    void participants(Set<NodeId> peers) {
+    void participants(DrainPeers peers) {
         engine.accept(ClusterUpdate.ofDraining(self, peers));
     }
 

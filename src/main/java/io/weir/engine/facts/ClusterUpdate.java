@@ -28,13 +28,13 @@ public record ClusterUpdate(
         Map<ProxyTarget, SharedFact.Drain> drains,
         Map<ProxyTarget, SharedFact.Forced> forced,
         Map<ProxyTarget, PeerCounts> counts,
-        Optional<Set<NodeId>> drainPeers,
+        Optional<DrainPeers> drainPeers,
         Set<Kind> unshared,
         Function<NodeId, String> names)
         implements Event.ExternalFact {
 
     private ClusterUpdate(
-            NodeId self, Map<ProxyTarget, PeerCounts> counts, Optional<Set<NodeId>> drainPeers, Set<Kind> unshared) {
+            NodeId self, Map<ProxyTarget, PeerCounts> counts, Optional<DrainPeers> drainPeers, Set<Kind> unshared) {
         this(self, Map.of(), Map.of(), Map.of(), Map.of(), counts, drainPeers, unshared, NodeId::name);
     }
 
@@ -42,7 +42,7 @@ public record ClusterUpdate(
         return new ClusterUpdate(self, Map.of(target, peerCounts), Optional.empty(), Set.of());
     }
 
-    public static ClusterUpdate ofDraining(NodeId self, Set<NodeId> peers) {
+    public static ClusterUpdate ofDraining(NodeId self, DrainPeers peers) {
         return new ClusterUpdate(self, Map.of(), Optional.of(peers), Set.of());
     }
 
@@ -57,7 +57,6 @@ public record ClusterUpdate(
         drains = Map.copyOf(drains);
         forced = Map.copyOf(forced);
         counts = Map.copyOf(counts);
-        drainPeers = drainPeers.map(Set::copyOf);
     }
 
     /** @param drainId the start time of the drain, which serves as its id */

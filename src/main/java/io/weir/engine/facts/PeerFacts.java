@@ -12,12 +12,11 @@ import java.util.function.Predicate;
  * What peers last reported about circuit breakers and draining targets. It is kept so that no update is applied twice.
  */
 record PeerFacts(
-        Set<NodeId> drainPeers, Map<ProxyTarget, SharedFact.Circuit> circuits, Map<ProxyTarget, SharedDrain> drains) {
+        DrainPeers drainPeers, Map<ProxyTarget, SharedFact.Circuit> circuits, Map<ProxyTarget, SharedDrain> drains) {
 
-    static final PeerFacts NONE = new PeerFacts(Set.of(), Map.of(), Map.of());
+    static final PeerFacts NONE = new PeerFacts(DrainPeers.NONE, Map.of(), Map.of());
 
     PeerFacts {
-        drainPeers = Set.copyOf(drainPeers);
         circuits = Map.copyOf(circuits);
         drains = Map.copyOf(drains);
     }
@@ -28,7 +27,7 @@ record PeerFacts(
         return circuits.isEmpty() && drains.isEmpty();
     }
 
-    PeerFacts withDrainPeers(Set<NodeId> updated) {
+    PeerFacts withDrainPeers(DrainPeers updated) {
         return new PeerFacts(updated, circuits, drains);
     }
 
@@ -47,13 +46,13 @@ record PeerFacts(
 
     long remaining(ProxyTarget target) {
         Map<NodeId, Long> reported = connections(target);
-        return drainPeers.stream()
+        return drainPeers.awaited().stream()
                 .mapToLong(peer -> reported.getOrDefault(peer, 0L))
                 .sum();
     }
 
     Set<NodeId> uncounted(ProxyTarget target) {
-        Set<NodeId> uncounted = new HashSet<>(drainPeers);
+        Set<NodeId> uncounted = new HashSet<>(drainPeers.awaited());
         uncounted.removeAll(connections(target).keySet());
         return uncounted;
     }

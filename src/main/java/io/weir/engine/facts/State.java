@@ -67,7 +67,7 @@ public record State(
                 drains.put(target, new PeerFacts.SharedDrain(fact, Map.of()));
             }
         });
-        PeerFacts peers = new PeerFacts(restored.drainPeers(), restored.circuits(), drains);
+        PeerFacts peers = new PeerFacts(DrainPeers.allAlive(restored.drainPeers()), restored.circuits(), drains);
         CheckResults checks = new CheckResults(conditions.health(), Set.of(), Map.of());
         return new State(
                 Optional.empty(), restored.overrides(), observed, conditions, Map.of(), peers, checks, Map.of());
@@ -147,7 +147,7 @@ public record State(
 
     /** The peers that a drain waits for. A drain is complete only when they too have no connections to the target. */
     public Set<NodeId> drainPeers() {
-        return peers.drainPeers();
+        return peers.drainPeers().awaited();
     }
 
     public State with(Desired value) {

@@ -33,6 +33,19 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
+    void a_peer_that_has_stopped_or_died_is_awaited_but_not_alive() {
+        FactExchange exchange = exchange(Sync.DEFAULT);
+        exchange.peerUp(OTHER_PEER, at(0));
+
+        exchange.peerLeft(PEER, at(1));
+        assertThat(updates.isAnyPeerAlive).isTrue();
+
+        exchange.peerDied(OTHER_PEER, at(2));
+        assertThat(updates.isAnyPeerAlive).isFalse();
+        assertThat(updates.participants).containsExactly(PEER, OTHER_PEER);
+    }
+
+    @Test
     void connection_counts_for_an_earlier_drain_are_ignored() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.onFrame(PEER, facts(drain(WALL_CLOCK_MS)), at(1));

@@ -42,13 +42,15 @@ abstract class FactExchangeFixture {
         final List<ClusterUpdate> received = new ArrayList<>();
         final List<Map<NodeId, Long>> drainCounts = new ArrayList<>();
         Set<NodeId> participants = Set.of();
+        boolean isAnyPeerAlive;
         Set<ProxyTarget> recheckedTargets = Set.of();
         Set<Kind> unsharedKinds = Set.of();
         Map<ProxyTarget, Set<NodeId>> remoteCheckers = Map.of();
 
         void update(ClusterUpdate update) {
             if (update.drainPeers().isPresent()) {
-                participants = new TreeSet<>(update.drainPeers().get());
+                participants = new TreeSet<>(update.drainPeers().get().awaited());
+                isAnyPeerAlive = update.drainPeers().get().isAnyAlive();
             } else if (!update.counts().isEmpty()) {
                 update.counts().values().forEach(count -> drainCounts.add(count.connections()));
             } else if (!update.unshared().isEmpty()) {

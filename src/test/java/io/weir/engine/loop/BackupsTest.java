@@ -3,8 +3,11 @@ package io.weir.engine.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.engine.facts.ClusterUpdate;
+import io.weir.engine.facts.DrainPeers;
 import io.weir.engine.facts.Event;
 import io.weir.model.Endpoint;
+import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack;
 import io.weir.testing.EdnFixtures;
@@ -12,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -60,6 +64,19 @@ class BackupsTest {
             String keys, String events, String expectedTargets) {
         apply(":default-target " + TARGETS + " " + Objects.requireNonNullElse(keys, ""));
         Stream.of(events.split(" ")).forEach(this::applyEvent);
+
+        assertThat(activeTargets(0)).isEqualTo(expectedTargets);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 12", "false, 3"})
+    void without_failback_a_failure_needs_confirmation_only_while_a_peer_is_alive(
+            boolean isAlive, String expectedTargets) {
+        apply(":failback false :default-target " + TARGETS);
+        fixture.report(
+                ClusterUpdate.ofDraining(new NodeId("lb-1"), new DrainPeers(Set.of(new NodeId("lb-2")), isAlive)));
+
+        Stream.of("-1", "-2", "+1", "+2").forEach(this::applyEvent);
 
         assertThat(activeTargets(0)).isEqualTo(expectedTargets);
     }

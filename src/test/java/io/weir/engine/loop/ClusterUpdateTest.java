@@ -7,6 +7,7 @@ import io.weir.engine.DrainStatus;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.ClusterUpdate.PeerCounts;
+import io.weir.engine.facts.DrainPeers;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.CircuitAction;
 import io.weir.engine.facts.Event.HealthChanged.Result;
@@ -317,7 +318,7 @@ class ClusterUpdateTest {
     }
 
     private static ClusterUpdate drainParticipants(Set<NodeId> peers) {
-        return ClusterUpdate.ofDraining(SELF, peers);
+        return ClusterUpdate.ofDraining(SELF, DrainPeers.allAlive(peers));
     }
 
     private Snapshot.TargetStatus status() {

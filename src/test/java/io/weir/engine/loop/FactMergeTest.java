@@ -4,6 +4,7 @@ package io.weir.engine.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.engine.facts.ClusterUpdate;
+import io.weir.engine.facts.DrainPeers;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.Fact;
 import io.weir.engine.facts.Event.HealthChanged.Result;
@@ -75,7 +76,7 @@ class FactMergeTest {
                                 n -> new SharedFact.Drain(time(n), Duration.ofSeconds(30), Optional.empty())),
                         randomMap(random, TARGETS, n -> new SharedFact.Forced(Optional.of(true), time(n))),
                         randomMap(random, TARGETS, n -> new ClusterUpdate.PeerCounts(time(n), Map.of())),
-                        Optional.of(Set.of(new NodeId("lb-" + random.nextInt(9))))
+                        Optional.of(DrainPeers.allAlive(Set.of(new NodeId("lb-" + random.nextInt(9)))))
                                 .filter(_ -> random.nextBoolean()),
                         Stream.of(SharedFact.Kind.values())
                                 .filter(_ -> random.nextInt(3) == 0)
