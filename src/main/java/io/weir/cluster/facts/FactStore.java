@@ -4,7 +4,8 @@ import io.weir.cluster.facts.FactFrame.AgedFact;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.SharedFact;
 import java.time.Duration;
-import java.util.Iterator;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,6 +27,15 @@ final class FactStore {
     private static final int STALE_AFTER_INTERVALS = 6;
     private static final int CONFIRM_AFTER_INTERVALS = 2;
     private static final int CONFIRM_LIMIT = 256;
+
+    /**
+     * How long to remember that a removed target's drain or health override was cancelled. If the target is added again, a
+     * peer that was down during the cancellation would otherwise restore the old state on all nodes.
+     */
+    static final Duration CANCELLATION_RETENTION = Duration.ofDays(30);
+
+    /** Leaves most of {@link #UNCONFIGURED_LIMIT} for targets that peers still use. */
+    static final int CANCELLATION_LIMIT = UNCONFIGURED_LIMIT / 4;
 
     enum Outcome {
         CHANGED,
@@ -125,15 +135,34 @@ final class FactStore {
     }
 
     void sweep(long now) {
-        for (Iterator<Entry> iterator = entries.values().iterator(); iterator.hasNext(); ) {
-            Entry entry = iterator.next();
-            long ageMs = ageMs(entry, now);
-            entry.shared = ageMs < staleMs();
-            if (ageMs >= 2 * staleMs()) {
-                iterator.remove();
+        List<Entry> expired = new ArrayList<>();
+        for (Entry entry : entries.values()) {
+            entry.shared = ageMs(entry, now) < staleMs();
+            if (isExpired(entry, now)) {
+                expired.add(entry);
+            }
+        }
+        expired.sort(Comparator.comparingLong(entry -> ageMs(entry, now)));
+        int retained = 0;
+        for (Entry entry : expired) {
+            if (retained < CANCELLATION_LIMIT
+                    && isCancellation(entry.fact)
+                    && ageMs(entry, now) < CANCELLATION_RETENTION.toMillis()) {
+                retained++;
+            } else {
+                entries.remove(entry.key);
                 unconfigured--;
             }
         }
+    }
+
+    private boolean isExpired(Entry entry, long now) {
+        return ageMs(entry, now) >= 2 * staleMs();
+    }
+
+    private static boolean isCancellation(SharedFact fact) {
+        return fact instanceof SharedFact.Drain drain && !drain.isDrained()
+                || fact instanceof SharedFact.Forced forced && forced.healthy().isEmpty();
     }
 
     /**
@@ -142,7 +171,7 @@ final class FactStore {
      */
     List<FactKey> unconfirmed(long now) {
         return entries.values().stream()
-                .filter(entry -> ageMs(entry, now) >= CONFIRM_AFTER_INTERVALS * interval)
+                .filter(entry -> ageMs(entry, now) >= CONFIRM_AFTER_INTERVALS * interval && !isExpired(entry, now))
                 .map(entry -> entry.key)
                 .limit(CONFIRM_LIMIT)
                 .toList();

@@ -12,8 +12,11 @@ import io.weir.policy.SharedFact;
 import io.weir.policy.SharedFact.Kind;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class FactStoreTest {
 
@@ -42,6 +45,49 @@ class FactStoreTest {
         long difference = store.digest().difference(other.digest());
         assertThat(Long.bitCount(difference)).isEqualTo(1);
         assertThat(store.inBuckets(difference, 0)).anyMatch(fact -> fact.key().equals(key(7)));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"DRAIN", "FORCED"})
+    void a_returning_peer_cannot_undo_a_cancellation_for_a_target_that_was_removed_and_added_again(Kind kind) {
+        FactKey key = new FactKey(KEY.target(), kind);
+        long later = Duration.ofDays(1).toMillis();
+        store.put(key, operatorFact(kind, true), 0, 0);
+        store.sweep(later);
+        assertThat(store.inBuckets(-1, later)).isEmpty();
+        assertThat(store.unconfirmed(later)).isEmpty();
+
+        store.setTargets(Set.of(key.target()), later);
+        store.put(key, operatorFact(kind, false), 0, later);
+
+        assertThat(store.inBuckets(-1, later)).containsExactly(new AgedFact(key, operatorFact(kind, true), 0));
+    }
+
+    @Test
+    void cancellations_for_removed_targets_are_limited_in_number_and_age() {
+        for (int port = 1; port <= FactStore.CANCELLATION_LIMIT + 1; port++) {
+            store.put(new FactKey(key(port).target(), Kind.DRAIN), operatorFact(Kind.DRAIN, true), 0, port);
+        }
+
+        store.sweep(3 * STALE_MS);
+        assertThat(store.size()).isEqualTo(FactStore.CANCELLATION_LIMIT);
+        assertThat(store.get(new FactKey(key(1).target(), Kind.DRAIN)))
+                .as("the oldest")
+                .isEmpty();
+
+        store.sweep(FactStore.CANCELLATION_RETENTION.toMillis() + STALE_MS);
+        assertThat(store.size()).isZero();
+    }
+
+    /** Returns a drain or a health override, or its cancellation. */
+    private static SharedFact operatorFact(Kind kind, boolean isCancelled) {
+        HybridTime start = new HybridTime(1, 0, PEER);
+        if (kind == Kind.DRAIN) {
+            return new SharedFact.Drain(start, INTERVAL, isCancelled ? Optional.of(start) : Optional.empty());
+        }
+        return isCancelled
+                ? new SharedFact.Forced(Optional.empty(), new HybridTime(2, 0, PEER))
+                : new SharedFact.Forced(Optional.of(false), start);
     }
 
     @Test
