@@ -17,8 +17,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Assigns an id to each proxy. The BPF maps store a proxy's routes under this id. A proxy may get a new id when its
- * listener changes, so that its old and new routes stay separate during the update.
+ * Assigns an id to each proxy. The BPF maps store a proxy's routes under this id. Flows carry the id too, so a proxy
+ * normally keeps it. But if a change replaces all listeners and also edits the routes, the proxy gets a new id, so that the
+ * old listeners never use the new routes.
  */
 final class ProxyNumbers {
 
@@ -52,6 +53,9 @@ final class ProxyNumbers {
         if (unassigned.stream().map(Proxy::name).anyMatch(previous.ids().proxies()::containsKey)) {
             inUse.addAll(previous.image().proxyIds());
             inUse.addAll(installed.image().proxyIds());
+            if (previous.isInstalled(installed.image())) {
+                inUse.removeAll(idsWithUnchangedRoutes(unassigned, previous));
+            }
         }
         for (Proxy proxy : unassigned) {
             Integer before = previous.ids().proxies().get(proxy.name());
@@ -59,6 +63,20 @@ final class ProxyNumbers {
             numbers.put(proxy.name(), before != null && isFree && claimed.add(before) ? before : next++);
         }
         return numbers;
+    }
+
+    private static Set<Integer> idsWithUnchangedRoutes(List<Proxy> proxies, ImagePlan previous) {
+        Map<String, Proxy> byName = new HashMap<>();
+        proxies.forEach(proxy -> byName.put(proxy.name(), proxy));
+        Set<Integer> ids = new HashSet<>();
+        for (ProxyPart part : previous.parts()) {
+            if (byName.get(part.proxy().name()) instanceof Proxy proxy
+                    && proxy.sourceRoutes().equals(part.proxy().sourceRoutes())
+                    && proxy.sniRoutes().equals(part.proxy().sniRoutes())) {
+                ids.add(part.number());
+            }
+        }
+        return ids;
     }
 
     static List<ServiceKey> serviceKeys(Proxy proxy, State state) {

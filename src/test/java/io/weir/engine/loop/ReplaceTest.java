@@ -58,6 +58,15 @@ class ReplaceTest {
     }
 
     @Test
+    void a_proxy_keeps_its_id_when_it_moves_to_another_port() {
+        int id = fixture.engine.snapshot().proxy("web").orElseThrow().number();
+
+        Snapshot moved = replace(WEB.replace("eth0 80", "eth0 8000"), DNS).join();
+
+        assertThat(moved.proxy("web").orElseThrow().number()).isEqualTo(id);
+    }
+
+    @Test
     void a_reload_writes_only_the_changed_proxy_to_the_data_path() {
         Snapshot before = fixture.engine.snapshot();
 
