@@ -221,6 +221,7 @@ final class Reconciliation {
             if (failure.isPresent() && mustRollBack) {
                 throw failure.get();
             }
+            LostOverrides.warnings(before, state).forEach(LOG::warn);
             sendToPeers(); // send the change to the peers before the commands complete
             publish();
             for (PendingCommand command : accepted) {
