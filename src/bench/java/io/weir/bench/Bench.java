@@ -55,10 +55,17 @@ public final class Bench {
             return runCompared(List.of(new DataPaths(Checkout.WORKING_TREE, other)), options);
         }
         int rounds = options.positive("--rounds").orElse(3);
-        List<Part> control = controlParts(options, Optional.of(new ControlPart.Baseline(other, rounds)));
-        return control.isEmpty()
-                ? Comparison.run(Checkout.WORKING_TREE.root(), other.root(), rounds, options.remaining())
-                : runCompared(control, options);
+        Optional<ControlPart.Baseline> baseline = Optional.of(new ControlPart.Baseline(other, rounds));
+        List<Part> control = controlParts(options, baseline);
+        if (!control.isEmpty()) {
+            return runCompared(control, options);
+        }
+        int status = Comparison.run(Checkout.WORKING_TREE.root(), other.root(), rounds, options.remaining());
+        if (status != 0 || !List.of("--long", "-v").containsAll(options.remaining())) {
+            return status;
+        }
+        // No part was named. A release's own benchmarks lack the control plane parts, so measure both trees from here.
+        return runCompared(controlParts(new Options(ControlPart.ALL), baseline), options);
     }
 
     /** Returns the control plane benchmarks that the command line selects, and consumes their options. */

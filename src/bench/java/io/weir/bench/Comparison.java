@@ -43,6 +43,7 @@ final class Comparison {
             throws IOException, InterruptedException {
         List<Path> trees = List.of(current, baseline);
         List<List<Map<Metric, Double>>> results = List.of(new ArrayList<>(), new ArrayList<>());
+        List<JsonNode> currentReports = new ArrayList<>();
         Path log = Files.createDirectories(Report.directory()).resolve("against.log");
         for (int runIndex = 0; runIndex < 2 * rounds; runIndex++) {
             int side = isWorkingTreeRun(runIndex) ? 0 : 1;
@@ -54,10 +55,16 @@ final class Comparison {
                         + (Files.size(log) > 0 ? ": see " + log : ""));
                 return status;
             }
-            results.get(side).add(medians(newestReport(trees.get(side))));
+            JsonNode report = newestReport(trees.get(side));
+            results.get(side).add(medians(report));
+            if (isWorkingTreeRun(runIndex)) {
+                currentReports.add(report);
+            }
         }
         System.out.printf("this tree / %s: the median of %d rounds, then the lowest and highest%n", baseline, rounds);
         lines(results.getFirst(), results.getLast()).forEach(System.out::println);
+        System.out.println("\ngoals of this tree: the median of all rounds, then the lowest and highest");
+        goalLines(currentReports).forEach(System.out::println);
         return 0;
     }
 
@@ -115,6 +122,49 @@ final class Comparison {
                                 metric.column(),
                                 metric.unit()))
                 .toList();
+    }
+
+    /** Judges each goal by its median in these reports, which come from repeated runs of one tree. */
+    static List<String> goalLines(List<JsonNode> reports) {
+        Map<Metric, List<Goal>> rounds = new LinkedHashMap<>();
+        reports.forEach(report -> goals(report)
+                .forEach((metric, goal) ->
+                        rounds.computeIfAbsent(metric, _ -> new ArrayList<>()).add(goal)));
+        return rounds.entrySet().stream()
+                .map(entry -> goalLine(entry.getKey(), entry.getValue()))
+                .toList();
+    }
+
+    private static Map<Metric, Goal> goals(JsonNode report) {
+        Map<Metric, Goal> goals = new LinkedHashMap<>();
+        for (JsonNode part : report.path("parts")) {
+            for (JsonNode row : part.path("rows")) {
+                // Identify a goal by its position in the row, because its label can contain a measured value.
+                for (int i = 0; i < row.path("goals").size(); i++) {
+                    Metric metric = new Metric(
+                            part.path("name").asText(),
+                            row.path("name").asText(),
+                            row.path("unit").asText(),
+                            "goal " + i);
+                    goals.put(metric, Report.goal(row.path("goals").get(i)));
+                }
+            }
+        }
+        return goals;
+    }
+
+    private static String goalLine(Metric metric, List<Goal> rounds) {
+        Samples values = new Samples(rounds.stream().mapToDouble(Goal::value).toArray());
+        Goal first = rounds.getFirst();
+        Goal median = new Goal(first.label(), values.median(), first.atMost(), first.limit());
+        return String.format(
+                Locale.ROOT,
+                "  %s: %s: %s (%.2f to %.2f)",
+                metric.part(),
+                metric.row(),
+                median.text(),
+                values.min(),
+                values.max());
     }
 
     private static String ratio(Metric metric, List<Map<Metric, Double>> current, List<Map<Metric, Double>> baseline) {

@@ -1,5 +1,6 @@
 package io.weir.bench;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import java.io.IOException;
@@ -114,6 +115,16 @@ final class Report {
             json.put("note", row.note());
         }
         return json;
+    }
+
+    /** Reads a goal from a saved report. */
+    static Goal goal(JsonNode json) {
+        boolean atMost = json.has("at-most");
+        return new Goal(
+                json.path("what").asText(),
+                json.path("value").asDouble(),
+                atMost,
+                json.path(atMost ? "at-most" : "at-least").asDouble());
     }
 
     private static Map<String, Object> json(Goal goal) {

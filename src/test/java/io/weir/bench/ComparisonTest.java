@@ -3,9 +3,11 @@ package io.weir.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -37,11 +39,29 @@ class ComparisonTest {
                 .containsExactly("  1.00  1.00 to 1.00  packets: SYN, weir (ns)");
     }
 
+    @Test
+    void each_goal_is_judged_by_its_median_over_all_rounds() throws IOException {
+        List<JsonNode> reports = new ArrayList<>();
+        for (double ratio : List.of(1.6, 1.1, 1.2)) {
+            reports.add(report(Row.of("SYN", "ns", "weir", 100)
+                    .withGoal(Goal.atMost("time", ratio, 1.25))
+                    .withGoal(Goal.atLeast("rate", ratio, 1.5))));
+        }
+
+        assertThat(Comparison.goalLines(reports))
+                .containsExactly(
+                        "  packets: SYN: time 1.20, at most 1.25: reached (1.10 to 1.60)",
+                        "  packets: SYN: rate 1.20, at least 1.50: NOT REACHED (1.10 to 1.60)");
+    }
+
     /** Writes a benchmark report with one measurement, and parses it again. */
     private Map<Comparison.Metric, Double> runResults(String row, double nanos) throws IOException {
+        return Comparison.medians(report(Row.of(row, "ns", "weir", nanos)));
+    }
+
+    private JsonNode report(Row row) throws IOException {
         Report report = new Report(Map.of());
-        report.add(new Packets(), List.of(Row.of(row, "ns", "weir", nanos)), 1);
-        return Comparison.medians(
-                new ObjectMapper().readTree(report.write(directory).toFile()));
+        report.add(new Packets(), List.of(row), 1);
+        return new ObjectMapper().readTree(report.write(directory).toFile());
     }
 }
