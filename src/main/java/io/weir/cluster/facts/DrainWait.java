@@ -52,6 +52,9 @@ public final class DrainWait {
     /** The peers that have died or left, each with the time at which this node stops waiting for its connections. */
     private final Map<NodeId, Long> departed = new TreeMap<>();
 
+    /** Those {@link #departed} peers that have shut down cleanly. */
+    private final Set<NodeId> stopped = new TreeSet<>();
+
     private DrainPeers participants = DrainPeers.NONE;
     private long holdMs = MIN_HOLD_MS;
     private Predicate<NodeId> hasUnclaimedFlows = _ -> false;
@@ -117,6 +120,7 @@ public final class DrainWait {
 
     /** Handles a peer's clean shutdown. Keeps counting its connections until other nodes have taken them over. */
     void peerLeft(NodeId id, long now) {
+        stopped.add(id);
         removePeer(id, now + Replication.LEAVE_GRACE.toMillis() + holdMs);
     }
 
@@ -212,7 +216,8 @@ public final class DrainWait {
     private void reportParticipants() {
         Set<NodeId> awaited = StateMaps.keys(livePeers, takesPart -> takesPart);
         awaited.addAll(departed.keySet());
-        DrainPeers current = isShared ? new DrainPeers(awaited, livePeers.containsValue(true)) : DrainPeers.NONE;
+        stopped.retainAll(departed.keySet());
+        DrainPeers current = isShared ? new DrainPeers(awaited, !stopped.containsAll(awaited)) : DrainPeers.NONE;
         if (!current.equals(participants)) {
             participants = current;
             listener.participants(current);

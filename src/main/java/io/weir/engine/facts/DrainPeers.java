@@ -8,9 +8,10 @@ import java.util.Set;
  * The peers that take part in drains.
  *
  * @param awaited the peers whose connections a drain waits for, including peers that have recently stopped or died
- * @param isAnyAlive whether at least one of these peers is still a member of the cluster
+ * @param mayBeRunning false if all of these peers have shut down cleanly. A peer that seems dead may only be
+ *     unreachable, because this node has lost its own link
  */
-public record DrainPeers(Set<NodeId> awaited, boolean isAnyAlive) {
+public record DrainPeers(Set<NodeId> awaited, boolean mayBeRunning) {
 
     public static final DrainPeers NONE = allAlive(Set.of());
 

@@ -96,9 +96,9 @@ public final class Failovers {
         return state.adjustment(key).exclusions().stream().allMatch(Exclusion.FAILED_OVER::equals);
     }
 
-    /** Whether the target is down. If nodes share health results, a live peer must confirm a failed check. */
+    /** Whether the target is down. If nodes share health results, a running peer must confirm a failed check. */
     private boolean isConfirmedDown(ProxyTarget target) {
-        boolean decidesAlone = !state.peers().drainPeers().isAnyAlive()
+        boolean decidesAlone = !state.peers().drainPeers().mayBeRunning()
                 || !state.settings().control().cluster().sync().health()
                 || state.conditions().forced().containsKey(target);
         return state.adjustment(target).hasFailed()

@@ -33,16 +33,17 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_peer_that_has_stopped_or_died_is_awaited_but_not_alive() {
+    void only_a_clean_shutdown_proves_that_an_awaited_peer_is_not_running() {
         FactExchange exchange = exchange(Sync.DEFAULT);
-        exchange.peerUp(OTHER_PEER, at(0));
+        assertThat(updates.peerMayBeRunning).isTrue();
 
         exchange.peerLeft(PEER, at(1));
-        assertThat(updates.isAnyPeerAlive).isTrue();
+        assertThat(updates.peerMayBeRunning).isFalse();
+        assertThat(updates.participants).containsExactly(PEER);
 
-        exchange.peerDied(OTHER_PEER, at(2));
-        assertThat(updates.isAnyPeerAlive).isFalse();
-        assertThat(updates.participants).containsExactly(PEER, OTHER_PEER);
+        exchange.peerUp(PEER, at(2));
+        exchange.peerDied(PEER, at(3));
+        assertThat(updates.peerMayBeRunning).isTrue();
     }
 
     @Test

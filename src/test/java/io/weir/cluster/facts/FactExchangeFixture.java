@@ -42,7 +42,7 @@ abstract class FactExchangeFixture {
         final List<ClusterUpdate> received = new ArrayList<>();
         final List<Map<NodeId, Long>> drainCounts = new ArrayList<>();
         Set<NodeId> participants = Set.of();
-        boolean isAnyPeerAlive;
+        boolean peerMayBeRunning;
         Set<ProxyTarget> recheckedTargets = Set.of();
         Set<Kind> unsharedKinds = Set.of();
         Map<ProxyTarget, Set<NodeId>> remoteCheckers = Map.of();
@@ -50,7 +50,7 @@ abstract class FactExchangeFixture {
         void update(ClusterUpdate update) {
             if (update.drainPeers().isPresent()) {
                 participants = new TreeSet<>(update.drainPeers().get().awaited());
-                isAnyPeerAlive = update.drainPeers().get().isAnyAlive();
+                peerMayBeRunning = update.drainPeers().get().mayBeRunning();
             } else if (!update.counts().isEmpty()) {
                 update.counts().values().forEach(count -> drainCounts.add(count.connections()));
             } else if (!update.unshared().isEmpty()) {

@@ -70,11 +70,11 @@ class BackupsTest {
 
     @ParameterizedTest
     @CsvSource({"true, 12", "false, 3"})
-    void without_failback_a_failure_needs_confirmation_only_while_a_peer_is_alive(
-            boolean isAlive, String expectedTargets) {
+    void without_failback_a_failure_needs_confirmation_only_while_a_peer_may_be_running(
+            boolean mayBeRunning, String expectedTargets) {
         apply(":failback false :default-target " + TARGETS);
         fixture.report(
-                ClusterUpdate.ofDraining(new NodeId("lb-1"), new DrainPeers(Set.of(new NodeId("lb-2")), isAlive)));
+                ClusterUpdate.ofDraining(new NodeId("lb-1"), new DrainPeers(Set.of(new NodeId("lb-2")), mayBeRunning)));
 
         Stream.of("-1", "-2", "+1", "+2").forEach(this::applyEvent);
 
