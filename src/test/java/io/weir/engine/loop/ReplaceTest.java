@@ -25,6 +25,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that replacing the whole configuration writes only the differences, and is atomic. */
 class ReplaceTest {
@@ -57,13 +59,38 @@ class ReplaceTest {
         assertThat(fixture.engine.snapshot().proxies()).hasSize(2).isEqualTo(before.proxies());
     }
 
-    @Test
-    void a_proxy_keeps_its_id_when_it_moves_to_another_port() {
+    @ParameterizedTest
+    @ValueSource(strings = {DNS, "dns: eth0 80 tcp -> 10.0.0.3:53", "new: eth0 80 tcp -> 10.0.0.3:53"})
+    void a_proxy_keeps_its_id_when_it_moves_to_another_port_even_if_the_old_port_is_reused(String otherProxy) {
         int id = fixture.engine.snapshot().proxy("web").orElseThrow().number();
 
-        Snapshot moved = replace(WEB.replace("eth0 80", "eth0 8000"), DNS).join();
+        Snapshot moved =
+                replace(otherProxy, WEB.replace("eth0 80", "eth0 8000")).join();
 
         assertThat(moved.proxy("web").orElseThrow().number()).isEqualTo(id);
+    }
+
+    @Test
+    void a_renamed_proxy_keeps_its_id_even_if_an_unrelated_proxy_takes_its_old_name() {
+        int id = fixture.engine.snapshot().proxy("dns").orElseThrow().number();
+
+        Snapshot renamed = replace(WEB, API.replace("api", "dns"), DNS.replace("dns", "legacy"))
+                .join();
+
+        assertThat(renamed.proxy("legacy").orElseThrow().number()).isEqualTo(id);
+    }
+
+    @Test
+    void two_proxies_keep_their_ids_when_they_swap_ports() {
+        Snapshot before = fixture.engine.snapshot();
+
+        Snapshot swapped = replace(WEB.replace("80 tcp", "53 udp"), DNS.replace("53 udp", "80 tcp"))
+                .join();
+
+        assertThat(swapped.proxies().stream().map(Snapshot.ProxyStatus::number))
+                .containsExactlyElementsOf(before.proxies().stream()
+                        .map(Snapshot.ProxyStatus::number)
+                        .toList());
     }
 
     @Test
