@@ -29,6 +29,7 @@
  *   CLOSING                  ON_DATA_AFTER_RST  traffic 1 s or more after an RST           ESTABLISHED, unless both
  *                                                                                          ends have sent a FIN
  *   CLOSING                  ON_RESTART         the same target gets a new connection      ESTABLISHED
+ *   GUEST                    ON_RESTART         the same, in direct server return          GUEST, without flags
  *   ESTABLISHED              ON_IDLE            the timeout has passed                     SILENT
  *   SILENT                   ON_ACTIVE          a packet arrives                           ESTABLISHED
  *   confirmed                ON_END             it expires, is replaced or is deleted      REPLACED
@@ -137,7 +138,7 @@ static __always_inline __u64 flow_next(__u64 word, enum flow_event event, __u8 a
 			return word;
 		return transition(word, CONFIRMED, reopened, flags & ~(FLOW_RESET | FLOW_CLOSED_BY_TARGET));
 	case ON_RESTART:
-		return transition(word, CONFIRMED, reopened, 0);
+		return transition(word, CONFIRMED | STATE(FLOW_GUEST), reopened, 0);
 	case ON_IDLE:
 		return transition(word, STATE(FLOW_ESTABLISHED), FLOW_SILENT, flags);
 	case ON_ACTIVE:

@@ -68,10 +68,31 @@ static __always_inline bool dsr_follows_syn(hook_context *context, const struct 
 	       bpf_ntohl(tcp->seq) - flow->acknowledgment < FIRST_WINDOW;
 }
 
+static __always_inline struct closing dsr_closing(__u8 tcp_flags)
+{
+	return tcp_flags & TCP_RST ? (struct closing){ ON_CLOSE, FLOW_RESET } : (struct closing){ ON_FLAGS, BOTH_FINS };
+}
+
+/*
+ * Records whether a connection that exceeded the table's limit (FLOW_GUEST) has closed or reopened. No reply will end
+ * its flow, so a drain would otherwise wait for the idle timeout.
+ */
+static __always_inline void dsr_track_guest(const struct packet *packet, struct flow_entry *entry)
+{
+	if (entry->flow.state != FLOW_GUEST || !(packet->tcp_flags & TCP_SYN_FIN_RST))
+		return;
+	if (packet->tcp_flags & TCP_SYN)
+		entry_apply(entry, ON_RESTART, 0);
+	else
+		entry_apply(entry, ON_FLAGS, dsr_closing(packet->tcp_flags).flags);
+	record_store(entry, GUESTS);
+}
+
 /* Updates a half-open flow when a TCP packet from its client arrives. Returns whether the flow is now established. */
 static __always_inline bool dsr_request_confirms(hook_context *context, const struct packet *packet,
 						 struct flow_entry *entry, const struct settings *settings)
 {
+	dsr_track_guest(packet, entry);
 	if (packet->tcp_flags & (TCP_RST | TCP_SYN))
 		return nat_request_confirms(context, packet, entry, settings);
 	if (nat_note_early_fin(context, packet, entry))
@@ -80,11 +101,6 @@ static __always_inline bool dsr_request_confirms(hook_context *context, const st
 		return entry->flow.state == FLOW_GUEST || is_a_second_old(&entry->flow, settings);
 	entry_apply(entry, ON_SYN_ACK, 0); /* the SYN-ACK bypassed this host, but the client's ACK implies it */
 	return true;
-}
-
-static __always_inline struct closing dsr_closing(__u8 tcp_flags)
-{
-	return tcp_flags & TCP_RST ? (struct closing){ ON_CLOSE, FLOW_RESET } : (struct closing){ ON_FLAGS, BOTH_FINS };
 }
 
 /*

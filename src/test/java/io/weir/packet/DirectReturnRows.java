@@ -12,13 +12,17 @@ import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.FIN;
+import static io.weir.packet.Transport.RST;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.flows.HalfOpenTargets;
 import io.weir.flow.CloseFlags;
 import io.weir.flow.FlowRecord;
 import io.weir.linux.bpf.BpfMap;
+import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
 import io.weir.stats.Reason;
 import java.lang.foreign.MemorySegment;
@@ -80,6 +84,38 @@ final class DirectReturnRows {
         return DsrVariant.ALL.stream()
                 .flatMap(variant -> Stream.concat(connections(variant).stream(), others(variant).stream()))
                 .toList();
+    }
+
+    private static void closeAndReopenBeyondLimit(DsrClient dsr) {
+        PacketScript script = dsr.script();
+        script.configure(setup -> setup.withMaxFlows(1));
+        dsr.connect(OTHER_CLIENT, TARGET);
+        dsr.assertReaches(TARGET, script.syn(CLIENT, VIP), step -> step.counting(Count.SYNS));
+        dsr.assertReaches(
+                TARGET,
+                script.tcp(CLIENT, VIP, ACK),
+                step -> step.counting(Count.HANDSHAKES).withReason(Reason.TABLE_FULL));
+        assertThat(halfOpenForDrain(script)).isOne();
+
+        dsr.assertReaches(TARGET, script.tcp(CLIENT, VIP, FIN | ACK), step -> step.withReason(Reason.TABLE_FULL));
+        dsr.assertReaches(TARGET, script.tcp(CLIENT, VIP, ACK), step -> step.withReason(Reason.TABLE_FULL));
+        assertThat(halfOpenForDrain(script)).as("after the FIN").isZero();
+
+        dsr.assertReaches(TARGET, script.syn(CLIENT, VIP), step -> step.withReason(Reason.TABLE_FULL));
+        assertThat(halfOpenForDrain(script))
+                .as("after a new SYN from the same port")
+                .isOne();
+
+        dsr.assertReaches(TARGET, script.tcp(CLIENT, VIP, RST));
+        assertThat(halfOpenForDrain(script)).as("after the RST").isZero();
+    }
+
+    /** Counts the half-open flows that a drain of TARGET would wait for. A tunnel can use either of its addresses. */
+    private static long halfOpenForDrain(PacketScript script) {
+        var flows = new HalfOpenTargets(script.path().objects()::map, Jiffies.FASTEST, () -> 0, System::nanoTime);
+        return Stream.of(Family.values())
+                .mapToLong(family -> flows.count(Setup.PROXY, Setup.index(TARGET, family)))
+                .sum();
     }
 
     private static Row row(DsrVariant variant, String name, Consumer<DsrClient> test) {
@@ -169,6 +205,11 @@ final class DirectReturnRows {
                             script.handshake(ROUTER, VIP, TARGET);
                             dsr.assertReaches(TARGET, script.tcp(CLIENT, VIP, ACK));
                         })
+                        .counting(Reason.TABLE_FULL),
+                row(
+                                variant,
+                                "a drain waits for a connection beyond the table's limit only while it is open",
+                                DirectReturnRows::closeAndReopenBeyondLimit)
                         .counting(Reason.TABLE_FULL),
                 row(variant, "connections get the whole table if no proxy has another mode", dsr -> {
                             PacketScript script = dsr.script();

@@ -138,10 +138,14 @@ public final class StoredFlow {
      */
     public boolean isOpen() {
         FlowState state = state();
-        int flags = getByte(FlowAbi.Flow.FLAGS);
         return (state == FlowState.ESTABLISHED || (state == FlowState.SILENT && protocol() == Protocol.TCP.number()))
-                && (flags & FlowAbi.FLOW_RESET) == 0
-                && (flags & BOTH_FINS) != BOTH_FINS;
+                && !isClosed();
+    }
+
+    /** Whether the flags show an RST, or a FIN in both directions. */
+    public boolean isClosed() {
+        int flags = getByte(FlowAbi.Flow.FLAGS);
+        return (flags & FlowAbi.FLOW_RESET) != 0 || (flags & BOTH_FINS) == BOTH_FINS;
     }
 
     /** For a flow replicated from a peer, returns the number that identifies the peer. */

@@ -82,7 +82,10 @@ public final class HalfOpenTargets {
         Map<Place, Long> counts = new HashMap<>();
         long now = jiffiesClock.getAsLong();
         FlowTable.walkRecords(table, stored -> {
-            if (stored.state().isHalfOpen() && !isUnconfirmedDsrAdoption(stored) && !isIdle(stored, now)) {
+            if (stored.state().isHalfOpen()
+                    && !stored.isClosed()
+                    && !isUnconfirmedDsrAdoption(stored)
+                    && !isIdle(stored, now)) {
                 int target = stored.getInt(FlowAbi.Flow.TARGET);
                 counts.merge(new Place(stored.proxy(), target), 1L, Long::sum);
             }
