@@ -52,11 +52,11 @@ groups:
           description: "Raise :max-connections and restart Weir. Connections survive the restart."
 
       - alert: WeirTableFull
-        expr: rate(lb_verdicts_total{reason=~"table_full|no_room"}[5m]) > 0
+        expr: rate(lb_verdicts_total{reason=~"table_full|no_room"}[5m]) > 0 or on (instance) lb_outages{kind="table_full"} > 0
         labels: {severity: critical}
         annotations:
           summary: "The connection table of {{ $labels.instance }} is full"
-          description: "New connections can be evicted or refused. Raise :max-connections and restart Weir."
+          description: "New connections can be evicted or refused, or connections of peers have no replica here. Raise :max-connections and restart Weir."
 
       - alert: WeirReloadFailed
         expr: lb_config_last_reload_successful == 0

@@ -36,7 +36,8 @@ public record Outage(Kind kind, String subject, String text, boolean unready) {
         DISCOVERY_FAILED(false, 0),
         TARGETS_DIFFER(false, 0),
         ADDRESS_HOOK_FAILED(true, 3),
-        CONNECTIONS_FAIL(true, 3);
+        CONNECTIONS_FAIL(true, 3),
+        TABLE_FULL(false, 0);
 
         private final boolean stopsTraffic;
         private final int delaySeconds;

@@ -16,6 +16,7 @@ import io.weir.node.peers.RevisionService;
 import io.weir.node.problems.BackupTraffic;
 import io.weir.node.problems.EmptyGroups;
 import io.weir.node.problems.FailingProxies;
+import io.weir.node.problems.FullTable;
 import io.weir.node.problems.MissingVips;
 import io.weir.node.problems.OutageWatch;
 import io.weir.node.problems.PortShortage;
@@ -38,6 +39,7 @@ final class NodeOutages {
                 HeldVips::hasVrrpSocket, UnansweredAddresses::probe, RuntimeFile.HELD_VIPS.of(pinPath), isAdopted);
         BackupTraffic backup = new BackupTraffic(node.counts);
         PortShortage ports = new PortShortage(node.counts);
+        FullTable table = new FullTable();
         FailingProxies failing =
                 new FailingProxies(node.counts, node.diagnosis.failures(), StandbyFile.of(pinPath)::exists);
         Supplier<HostAddresses> host = watch.oncePerPoll(HostAddresses::read);
@@ -54,6 +56,9 @@ final class NodeOutages {
                 Kind.PROGRAM_REFUSED,
                 () -> node.dataplane.delayedBindingRefusal().flatMap(reason -> sniRefusal(node.status(), reason)));
         watch.addSingle(Kind.NO_SOURCE_PORT, () -> ports.find(node.status(), System.nanoTime() / 1_000_000));
+        watch.add(
+                Kind.TABLE_FULL,
+                () -> table.find(node.counts.verdicts(), node.cluster().status().flows(), node.engine.now()));
         watch.add(Kind.CONNECTIONS_FAIL, () -> failing.find(node.status(), vips.roles(), host.get(), Instant.now()));
         watch.addSingle(Kind.ROLE_UNKNOWN, () -> vips.problem().or(missing::staleRoles));
         watch.add(Kind.PEER_DEAD, () -> deadPeers(node.cluster()));

@@ -10,12 +10,8 @@ import java.util.Optional;
 /** Detects that new connections are refused for lack of source ports. Not thread-safe. */
 public final class PortShortage {
 
-    /** How long the warning lasts after a refused connection: long enough not to flap while a client retries. */
-    private static final long REPORT_FOR_MS = 30_000;
-
     private final DataPathCounts counts;
-    private long lastCount = Long.MAX_VALUE; // the first reading is only a baseline
-    private long reportUntil = Long.MIN_VALUE;
+    private final RecentGrowth refusals = new RecentGrowth();
 
     public PortShortage(DataPathCounts counts) {
         this.counts = counts;
@@ -29,11 +25,7 @@ public final class PortShortage {
                 .filter(verdict -> verdict.reason().equals(Reason.NO_SOURCE_PORT.text()))
                 .mapToLong(DataPathCounts.Verdict::packets)
                 .sum();
-        if (count > lastCount) {
-            reportUntil = nowMs + REPORT_FOR_MS;
-        }
-        lastCount = count;
-        return nowMs > reportUntil
+        return !refusals.update(count, nowMs)
                 ? Optional.empty()
                 : Optional.of("new connections are refused for lack of source ports" + busiestTarget(snapshot)
                         + ": add an address to :source-addresses; each gives a target " + counts.sourcePortsPerAddress()

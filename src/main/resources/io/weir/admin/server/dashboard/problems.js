@@ -41,6 +41,7 @@ const OUTAGES = {
   revision_fork: 'A revision was discarded after a network partition',
   revision_unconfirmed: 'A revision is waiting for confirmation',
   discovery_failed: 'Target discovery failed',
+  table_full: 'The flow table is full',
   targets_differ: 'The nodes discover different targets',
 };
 
