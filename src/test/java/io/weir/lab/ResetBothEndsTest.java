@@ -10,6 +10,8 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -185,9 +187,69 @@ class ResetBothEndsTest {
         Await.until("the server has closed its ends", () -> server.establishedCount() == 0);
     }
 
+    /** Each expected reset also shows that the node has scanned its connections since the reload or the restart. */
+    @ParameterizedTest
+    @CsvSource({"nat, 8011, 8012", "full-nat, 8013, 8014"})
+    @Order(4)
+    void connections_stay_with_their_proxy_when_two_proxies_swap_ports(String mode, int firstPort, int secondPort)
+            throws IOException {
+        // Each proxy has its own target, and both use the server "web".
+        String template = """
+                {:name "blue-%1$s" :mode :%1$s :listen {:address "192.0.2.80" :port %2$d} :on-unhealthy :reset
+                 :algorithm :round-robin :default-target ["192.0.2.21:8001" "192.0.2.21:8021"]}
+                {:name "green-%1$s" :mode :%1$s :listen {:address "192.0.2.80" :port %3$d} :on-unhealthy :reset
+                 :algorithm :round-robin :default-target ["192.0.2.21:8001" "192.0.2.21:8022"]}
+                """;
+        String swapped = template.formatted(mode, secondPort, firstPort);
+        Map<String, EchoClient> open = new TreeMap<>();
+        try (Backend _ = Backend.start(server, "blue1", 8021);
+                Backend _ = Backend.start(server, "green1", 8022)) {
+            configure(template.formatted(mode, firstPort, secondPort), "auto");
+            for (int port : List.of(firstPort, firstPort, secondPort, secondPort)) {
+                EchoClient connection = lab.autoClose(EchoClient.tcp(client, "192.0.2.80", port));
+                String proxy = port == firstPort ? "blue" : "green";
+                open.put(proxy + " to " + connection.requestDetails().server(), connection);
+            }
+            assertThat(open).containsOnlyKeys("blue to web", "blue to blue1", "green to web", "green to green1");
+
+            configure(swapped, "auto");
+            assertAllRespond(open);
+            assertFailureResetsOnly("blue-" + mode + "/192.0.2.21:8001", "blue to web", open);
+
+            weir.stopSharedNode();
+            configure(swapped, "auto");
+            assertAllRespond(open);
+            assertFailureResetsOnly("green-" + mode + "/192.0.2.21:8022", "green to green1", open);
+
+            try (EchoClient next = EchoClient.tcp(client, "192.0.2.80", secondPort)) {
+                assertThat(next.requestDetails().server()).isEqualTo("blue1");
+            }
+        } finally {
+            open.values().forEach(EchoClient::close);
+        }
+        Await.until("the server has closed its ends", () -> server.establishedCount() == 0);
+    }
+
+    /** Forces a target unhealthy, and removes the connection that must be reset from {@code open}. */
+    private void assertFailureResetsOnly(String proxyAndTarget, String connectionName, Map<String, EchoClient> open) {
+        try (EchoClient failed = open.remove(connectionName)) {
+            new LabAdminClient(balancer).put("health/" + proxyAndTarget, "{\"status\":\"unhealthy\"}");
+            Await.until(
+                    "both ends of a connection are reset",
+                    () -> client.establishedCount() <= open.size() && server.establishedCount() <= open.size());
+            assertAllRespond(open);
+            assertThatThrownBy(failed::requestDetails).hasMessageContaining("reset");
+        }
+    }
+
+    private static void assertAllRespond(Map<String, EchoClient> connections) {
+        connections.forEach((name, connection) ->
+                assertThatCode(connection::requestDetails).as(name).doesNotThrowAnyException());
+    }
+
     /** Runs last, because it disconnects the client. */
     @Test
-    @Order(4)
+    @Order(5)
     void terminating_a_connection_sends_an_rst_to_each_reachable_end() throws IOException {
         configure(PROXIES, "auto");
         LabAdminClient console = new LabAdminClient(balancer);
