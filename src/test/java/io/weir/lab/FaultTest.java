@@ -179,6 +179,7 @@ class FaultTest {
     @Order(3)
     void a_full_flow_table_is_reported_and_established_connections_survive() throws Exception {
         startEmptyInTcMode();
+        assertThat(node.errors()).noneMatch(line -> line.contains("outage table_full"));
         long before = weir.packetCount("table_full");
         List<EchoClient> withinCapacity = new ArrayList<>(
                 ParallelClients.open(CAPACITY, () -> EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT)));
@@ -195,6 +196,8 @@ class FaultTest {
 
         long tableFullPackets = weir.packetCount("table_full") - before;
         assertThat(tableFullPackets).isPositive();
+        assertThat(node.awaitLine(line -> line.contains("outage table_full")))
+                .contains("no room for some new connections", "raise :max-connections");
         for (EchoClient connection : withinCapacity) {
             assertThat(connection.request()).isEqualTo("web1");
         }
