@@ -78,6 +78,22 @@ abstract class DrainCases {
     }
 
     @Test
+    void renaming_a_proxy_discards_its_drain_and_logs_a_warning() throws Exception {
+        ControlSite control = shared.withNewService(1, "", "");
+        Endpoint target = control.target(1);
+        command(control, "drain", target.toString()).awaitSuccess();
+
+        String config = control.config(control.targets(100), "", "");
+        control.weir().reconfigure(config.replace(":name \"web\"", ":name \"shop\""));
+
+        assertThat(shared.node().awaitLine(line -> line.contains(target + " was drained")))
+                .containsSubsequence("WARN", "in proxy 'web'", "renamed that proxy to 'shop'");
+        try (EchoClient connection = control.open()) {
+            assertThat(connection.request()).isEqualTo("web1");
+        }
+    }
+
+    @Test
     void with_per_datagram_balancing_a_drain_does_not_wait_for_the_udp_timeout() throws Exception {
         ControlSite control = shared.withNewService(
                 2, ":per-datagram true :algorithm :round-robin :udp-timeout-sec 600", ":drain-check-interval-ms 100");
