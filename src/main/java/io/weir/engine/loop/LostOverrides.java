@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 final class LostOverrides {
 
     private static final String WARNING =
-            "target %s was drained or forced into a state in proxy '%s', which no longer exists."
+            "target %s had a drain, a forced health state or a forced circuit in proxy '%s', which no longer exists."
                     + " If you renamed that proxy to '%s', repeat the command for the new name";
 
     private LostOverrides() {}

@@ -10,6 +10,7 @@ import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.Target;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
@@ -19,12 +20,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Assigns an id to each proxy. The BPF maps store a proxy's routes under this id. Flows carry the id too, so a proxy
- * normally keeps it. But if a change replaces all listeners and also edits the routes, the proxy gets a new id, so that the
- * old listeners never use the new routes.
+ * Assigns an id to each proxy. The BPF maps store a proxy's routes and flows under this id, so a proxy normally keeps it.
+ * If a change replaces all listeners, and also edits the routes or replaces all targets, the proxy gets a new id. The old
+ * listeners then never use the new routes.
  */
 final class ProxyNumbers {
 
@@ -49,8 +51,8 @@ final class ProxyNumbers {
         Set<Integer> reserved = new HashSet<>();
         predecessors.values().forEach(part -> reserved.add(part.number()));
         for (Proxy proxy : unassigned) {
-            // After a rename or a restart, only the listener identifies a proxy. A known proxy never takes another
-            // proxy's id, because :on-unhealthy :reset would reset the connections that come with that id.
+            // After a rename or a restart, only the listener identifies a proxy. Otherwise a proxy takes only its
+            // predecessor's id, because :on-unhealthy :reset would reset the connections that come with another id.
             IntPredicate mayTake = id ->
                     predecessors.get(proxy) instanceof ProxyPart own ? own.number() == id : !reserved.contains(id);
             for (ServiceKey key : serviceKeys(proxy, state)) {
@@ -83,26 +85,33 @@ final class ProxyNumbers {
         return numbers;
     }
 
-    /**
-     * Finds each proxy in the previous plan. The name alone is not enough, because one change can rename a proxy and give
-     * the old name to an unrelated proxy. So the listener or at least one target must match too.
-     */
+    /** Finds each proxy in the previous plan by its name. Omits a proxy that has only reused the name. */
     private static Map<Proxy, ProxyPart> predecessors(List<Proxy> proxies, ImagePlan previous) {
         Map<String, Proxy> byName = new HashMap<>();
         proxies.forEach(proxy -> byName.put(proxy.name(), proxy));
         Map<Proxy, ProxyPart> predecessors = new IdentityHashMap<>();
         for (ProxyPart part : previous.parts()) {
             if (byName.get(part.proxy().name()) instanceof Proxy proxy
-                    && (proxy.listen().equals(part.proxy().listen()) || sharesTarget(proxy, part.proxy()))) {
+                    && (proxy.listen().equals(part.proxy().listen()) || isMove(part.proxy(), proxy, proxies))) {
                 predecessors.put(proxy, part);
             }
         }
         return predecessors;
     }
 
-    private static boolean sharesTarget(Proxy first, Proxy second) {
-        Set<Destination> destinations = first.targets().map(Target::destination).collect(Collectors.toSet());
-        return second.targets().map(Target::destination).anyMatch(destinations::contains);
+    /** Whether a proxy has moved to another listener. It may instead have been renamed, and its old name reused. */
+    private static boolean isMove(Proxy before, Proxy after, List<Proxy> proxies) {
+        Set<Destination> oldTargets = destinations(before);
+        Set<Destination> newTargets = destinations(after);
+        Predicate<Proxy> isRenamed = other ->
+                other.listen().equals(before.listen()) && destinations(other).containsAll(oldTargets);
+        return newTargets.equals(oldTargets)
+                || !Collections.disjoint(oldTargets, newTargets)
+                        && proxies.stream().noneMatch(isRenamed);
+    }
+
+    private static Set<Destination> destinations(Proxy proxy) {
+        return proxy.targets().map(Target::destination).collect(Collectors.toSet());
     }
 
     private static boolean hasSameRoutes(Proxy first, Proxy second) {

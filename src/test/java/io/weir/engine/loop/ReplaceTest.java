@@ -70,11 +70,12 @@ class ReplaceTest {
         assertThat(moved.proxy("web").orElseThrow().number()).isEqualTo(id);
     }
 
-    @Test
-    void a_renamed_proxy_keeps_its_id_even_if_an_unrelated_proxy_takes_its_old_name() {
-        int id = fixture.engine.snapshot().proxy("dns").orElseThrow().number();
+    @ParameterizedTest
+    @ValueSource(strings = {"10.0.0.4:81", "10.0.0.1:8080*50 10.0.0.4:81*50"})
+    void a_renamed_proxy_keeps_its_id_even_if_another_proxy_takes_its_old_name(String otherTargets) {
+        int id = fixture.engine.snapshot().proxy("web").orElseThrow().number();
 
-        Snapshot renamed = replace(WEB, API.replace("api", "dns"), DNS.replace("dns", "legacy"))
+        Snapshot renamed = replace("web: eth0 81 tcp -> " + otherTargets, WEB.replace("web", "legacy"))
                 .join();
 
         assertThat(renamed.proxy("legacy").orElseThrow().number()).isEqualTo(id);
