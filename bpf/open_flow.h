@@ -118,13 +118,13 @@ static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 
 }
 
 /*
- * Whether this packet may move its flow to another target. A TCP flow cannot move once its handshake is over. In a
- * fragmented datagram, only the first fragment may move the flow.
+ * Whether this packet may move its flow to another target. A TCP flow cannot move between its handshake and its
+ * close. In a fragmented datagram, only the first fragment may move the flow.
  */
 static __always_inline bool may_move(const struct packet *packet, const struct flow *flow)
 {
 	return !(packet->flags & PACKET_LATER_FRAGMENT) && !is_in(PICKED_UP, flow->state) &&
-	       (flow->state != FLOW_GUEST || is_udp(packet));
+	       (flow->state != FLOW_GUEST || is_udp(packet) || is_closed_unseen(flow, flow_word(flow)));
 }
 
 /*

@@ -75,16 +75,17 @@ static __always_inline struct closing dsr_closing(__u8 tcp_flags)
 
 /*
  * Records whether a connection that exceeded the table's limit (FLOW_GUEST) has closed or reopened. No reply will end
- * its flow, so a drain would otherwise wait for the idle timeout.
+ * its flow, so a drain would otherwise wait for the idle timeout. An RST is not recorded, because the target may
+ * ignore it, and nothing would clear the flag.
  */
 static __always_inline void dsr_track_guest(const struct packet *packet, struct flow_entry *entry)
 {
-	if (entry->flow.state != FLOW_GUEST || !(packet->tcp_flags & TCP_SYN_FIN_RST))
+	if (entry->flow.state != FLOW_GUEST || !(packet->tcp_flags & (TCP_SYN | TCP_FIN)))
 		return;
 	if (packet->tcp_flags & TCP_SYN)
 		entry_apply(entry, ON_RESTART, 0);
 	else
-		entry_apply(entry, ON_FLAGS, dsr_closing(packet->tcp_flags).flags);
+		entry_apply(entry, ON_FLAGS, BOTH_FINS);
 	record_store(entry, GUESTS);
 }
 

@@ -107,7 +107,14 @@ final class DirectReturnRows {
                 .isOne();
 
         dsr.assertReaches(TARGET, script.tcp(CLIENT, VIP, RST));
-        assertThat(halfOpenForDrain(script)).as("after the RST").isZero();
+        assertThat(halfOpenForDrain(script))
+                .as("after an RST, which the target may ignore")
+                .isOne();
+
+        dsr.assertReaches(TARGET, script.tcp(CLIENT, VIP, FIN | ACK), step -> step.withReason(Reason.TABLE_FULL));
+        dsr.setTarget(OTHER_TARGET);
+        script.configure(setup -> setup.withholding(false, TARGET));
+        dsr.assertReaches(OTHER_TARGET, script.syn(CLIENT, VIP), step -> step.counting(OTHER_TARGET, Count.SYNS));
     }
 
     /** Counts the half-open flows that a drain of TARGET would wait for. A tunnel can use either of its addresses. */
@@ -208,7 +215,7 @@ final class DirectReturnRows {
                         .counting(Reason.TABLE_FULL),
                 row(
                                 variant,
-                                "a drain waits for a connection beyond the table's limit only while it is open",
+                                "after its FIN, a connection beyond the table's limit blocks neither a drain nor its client's port",
                                 DirectReturnRows::closeAndReopenBeyondLimit)
                         .counting(Reason.TABLE_FULL),
                 row(variant, "connections get the whole table if no proxy has another mode", dsr -> {
