@@ -18,6 +18,9 @@ public final class FullTable {
     private final RecentGrowth excessPackets = new RecentGrowth();
     private final RecentGrowth refusedReplicas = new RecentGrowth();
 
+    /** The count of refused replicas at the last time that the table had room. */
+    private long refusedWhileRoom;
+
     public List<Outage> find(List<Verdict> verdicts, ReplicationStatus replication, long nowMs) {
         List<Outage> problems = new ArrayList<>();
         long packets = verdicts.stream()
@@ -28,15 +31,17 @@ public final class FullTable {
             problems.add(new Outage(
                     Outage.Kind.TABLE_FULL,
                     "connections",
-                    "the flow table has no room for some new connections, so they are unreliable" + REMEDY));
+                    "the flow table has no room for some new connections, so Weir may refuse or evict them" + REMEDY));
         }
         long refused = replication.peers().values().stream()
                 .mapToLong(ReplicationStatus.Peer::refused)
                 .sum();
         // A refused replica is not requested again until a sixteenth of the table is free, so the counter can stand
         // still.
-        boolean isStillFull = refused > 0 && replication.shadows() >= replication.capacity() * 15 / 16;
-        if (refusedReplicas.update(refused, nowMs) || isStillFull) {
+        if (replication.shadows() < replication.capacity() * 15 / 16) {
+            refusedWhileRoom = refused;
+        }
+        if (refusedReplicas.update(refused, nowMs) || refused > refusedWhileRoom) {
             problems.add(new Outage(
                     Outage.Kind.TABLE_FULL,
                     "replicas",

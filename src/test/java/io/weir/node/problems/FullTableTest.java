@@ -35,9 +35,12 @@ class FullTableTest {
     @Test
     void refused_replicas_are_reported_until_the_table_has_room() {
         assertThat(withReplicas(CAPACITY, 0, 0)).isEmpty();
-        assertThat(withReplicas(CAPACITY / 2, 100, 1_000)).containsExactly("replicas");
+        assertThat(withReplicas(CAPACITY, 100, 1_000)).containsExactly("replicas");
         assertThat(withReplicas(CAPACITY - 1, 100, 600_000)).containsExactly("replicas");
         assertThat(withReplicas(CAPACITY / 2, 100, 601_000)).isEmpty();
+        assertThat(withReplicas(CAPACITY, 100, 602_000))
+                .as("full again, without a new refusal")
+                .isEmpty();
     }
 
     private List<String> withPackets(Reason reason, long packets, long nowMs) {
