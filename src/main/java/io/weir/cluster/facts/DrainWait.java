@@ -52,7 +52,7 @@ public final class DrainWait {
     /** The peers that have died or left, each with the time at which this node stops waiting for its connections. */
     private final Map<NodeId, Long> departed = new TreeMap<>();
 
-    /** Those {@link #departed} peers that have shut down cleanly. */
+    /** The {@link #departed} peers that have shut down cleanly. */
     private final Set<NodeId> stopped = new TreeSet<>();
 
     private DrainPeers participants = DrainPeers.NONE;
