@@ -86,7 +86,7 @@ abstract class DrainCases {
         String config = control.config(control.targets(100), "", "");
         control.weir().reconfigure(config.replace(":name \"web\"", ":name \"shop\""));
 
-        assertThat(shared.node().awaitLine(line -> line.contains(target + " was drained")))
+        assertThat(shared.node().awaitLine(line -> line.contains(target + " had a drain")))
                 .containsSubsequence("WARN", "in proxy 'web'", "renamed that proxy to 'shop'");
         try (EchoClient connection = control.open()) {
             assertThat(connection.request()).isEqualTo("web1");
