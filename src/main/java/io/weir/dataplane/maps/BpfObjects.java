@@ -89,7 +89,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         BpfObjects objects = new BpfObjects(files, sizes);
         try {
             existing.forEach((name, map) -> objects.maps.put(name, map.duplicate()));
-            // The kernel takes up to 100 ms to zero the maps. Meanwhile, the programs' threads open their objects.
+            // Zeroing large maps takes the kernel a while. Meanwhile, the programs' threads open their objects.
             objects.mapCreation = CompletableFuture.runAsync(
                     () -> objects.createMaps(Abi.maps()),
                     Thread.ofPlatform().name("weir-maps").daemon()::start);
