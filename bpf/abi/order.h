@@ -28,7 +28,7 @@ struct shadow_state {
 	__s64 all;
 	__s64 owned[SHADOW_OWNERS];
 	__u32 jiffies; /* the time of the last batch of commands; user space cannot read jiffies itself */
-	__u32 pad;
+	__u32 handovers; /* counts the local flows that were given up to a peer; wraps around */
 };
 WEIR_ASSERT_SIZE(struct shadow_state, 2064);
 

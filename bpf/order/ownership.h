@@ -74,11 +74,12 @@ static __always_inline bool is_closing_here(const struct flow_order *order, stru
 __noinline enum order_result resolve_ownership(struct flow_order *order, struct flow_entry *entry, bool give_up)
 {
 	const struct settings *settings = settings_find();
+	struct shadow_state *state = shadow_state_find();
 	const struct flow *flow;
 	__u32 idle;
 	int id;
 
-	if (!order || !entry)
+	if (!order || !entry || !state)
 		return ORDER_REFUSED;
 	id = flow_find(entry, DIRECTION_FORWARD, CONFIRMED & ~STATE(FLOW_CLOSING));
 	flow = id < 0 ? NULL : flow_at(id);
@@ -96,7 +97,11 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 			merge_close_flags(id, flow, entry);
 		return ORDER_KEPT;
 	}
-	return !give_up || flow_change(id, flow_word(&entry->flow), ON_MOVED_TO_PEER, 0) ? ORDER_DONE : ORDER_KEPT;
+	if (!give_up)
+		return ORDER_DONE;
+	/* Count first: a drain that sees the lower connection count must also see the handover. */
+	__sync_fetch_and_add(&state->handovers, 1);
+	return flow_change(id, flow_word(&entry->flow), ON_MOVED_TO_PEER, 0) ? ORDER_DONE : ORDER_KEPT;
 }
 
 /*

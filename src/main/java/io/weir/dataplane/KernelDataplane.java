@@ -278,6 +278,11 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     @Override
+    public long handovers() {
+        return KernelErrors.translate(counters::handovers);
+    }
+
+    @Override
     public Map<Integer, Duration> oldestFlows() {
         return KernelErrors.translate(() -> flowTable().oldestFlows());
     }

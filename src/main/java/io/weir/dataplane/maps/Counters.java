@@ -7,6 +7,7 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import io.weir.dataplane.abi.DiagnosisAbi;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.HelloAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
@@ -370,6 +371,11 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
     @Override
     public long eventsLost() {
         return sum(maps.map(MapShape.EVENTS_LOST).get(0));
+    }
+
+    public long handovers() {
+        return FlowCommandAbi.ShadowState.HANDOVERS.get(
+                maps.map(MapShape.SHADOW_STATE).get(0));
     }
 
     /** Returns the jiffies that the expiry timer recorded at its last run, which was at most 50 ms ago. */

@@ -145,6 +145,11 @@ public record State(
         return !overrides.getOrDefault(interfaceName, true);
     }
 
+    /** Whether any peer last reported connections to this draining target. */
+    public boolean hasPeerConnections(ProxyTarget target) {
+        return peers.remaining(target) > 0;
+    }
+
     /** The peers that a drain waits for. A drain is complete only when they too have no connections to the target. */
     public Set<NodeId> drainPeers() {
         return peers.drainPeers().awaited();

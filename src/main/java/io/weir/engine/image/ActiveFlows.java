@@ -23,6 +23,9 @@ public interface ActiveFlows {
     /** Counts the open connections of each target, leaving out the given proxies. */
     Map<Integer, Long> flowsOfOtherProxies(Set<Integer> proxies);
 
+    /** Returns a counter that changes whenever this node gives up a flow, because a peer now forwards that flow. */
+    long handovers();
+
     /** Scans the flow table for the age of each proxy's oldest live flow, including flows replicated from peers. */
     Map<Integer, Duration> oldestFlows();
 

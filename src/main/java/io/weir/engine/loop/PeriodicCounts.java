@@ -36,6 +36,7 @@ final class PeriodicCounts {
     private final TargetCounters counters;
     private final ActiveFlows activeFlows;
     private final Consumer<String> errors;
+    private final DrainHandovers handovers = new DrainHandovers();
     private long circuitsAt = Long.MIN_VALUE;
     private long drainsAt = Long.MIN_VALUE;
 
@@ -60,7 +61,9 @@ final class PeriodicCounts {
             // Forget the last error counts, so that a circuit breaker starts from zero if it is enabled later.
             previous = Map.of();
         }
-        if (!draining(state).isEmpty()) {
+        Set<ProxyTarget> draining = draining(state);
+        handovers.retain(draining);
+        if (!draining.isEmpty()) {
             next = Math.min(next, drainsAt);
         }
         Duration step = state.recoveryStep();
@@ -81,14 +84,19 @@ final class PeriodicCounts {
         circuitsAt = circuitsDue ? now + CIRCUIT_INTERVAL_MS : circuitsAt;
         Duration drainInterval = state.settings().control().drains().checkInterval();
         drainsAt = drainsDue ? now + drainInterval.toMillis() : drainsAt;
-        Map<ProxyTarget, Long> remaining = drainsDue ? remainingConnections(state, plan) : Map.of();
+        Map<ProxyTarget, Long> remaining = drainsDue ? remainingConnections(state, plan, drainInterval, now) : Map.of();
         return circuitsDue
                 ? Optional.of(countForCircuits(plan, remaining))
                 : Optional.of(new Event.CountersRead(state.conditions().tallies(), Map.of(), remaining));
     }
 
-    private Map<ProxyTarget, Long> remainingConnections(State state, ImagePlan plan) {
+    private Map<ProxyTarget, Long> remainingConnections(State state, ImagePlan plan, Duration interval, long now) {
         Map<ProxyTarget, Long> remaining = new HashMap<>(connections(draining(state), plan.ids()));
+        Set<ProxyTarget> moving =
+                handovers.update(remaining, activeFlows.handovers(), state::hasPeerConnections, interval, now);
+        if (!state.drainPeers().isEmpty()) {
+            remaining.replaceAll((target, count) -> moving.contains(target) ? Math.max(1, count) : count);
+        }
         // A target in an outdated Maglev table may still get new connections, so its drain must not complete yet.
         remaining.replaceAll((target, count) -> plan.postponed().contains(target) ? Math.max(1, count) : count);
         return remaining;
@@ -97,16 +105,24 @@ final class PeriodicCounts {
     /** If the event starts draining any targets, returns this node's connection count for each of them. */
     Map<ProxyTarget, Long> initialCounts(Event event, State state, Ids ids) {
         if (event instanceof Event.StartDrain drain) {
-            return connections(state.find(drain.proxy(), drain.target()), ids);
+            return initialCounts(state.find(drain.proxy(), drain.target()), ids);
         }
         if (event instanceof ClusterUpdate update) {
             try {
-                return connections(update.newDrains(state), ids);
+                return initialCounts(update.newDrains(state), ids);
             } catch (DataplaneException e) { // the drain can start without the counts
                 errors.accept(String.valueOf(e.getMessage()));
             }
         }
         return Map.of();
+    }
+
+    private Map<ProxyTarget, Long> initialCounts(Collection<ProxyTarget> targets, Ids ids) {
+        Map<ProxyTarget, Long> counts = connections(targets, ids);
+        if (!counts.isEmpty()) {
+            handovers.start(counts, activeFlows.handovers());
+        }
+        return counts;
     }
 
     /**

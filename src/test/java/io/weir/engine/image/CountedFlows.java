@@ -24,6 +24,11 @@ public interface CountedFlows extends ActiveFlows {
     }
 
     @Override
+    default long handovers() {
+        return 0;
+    }
+
+    @Override
     default int highestProxy() {
         return 0;
     }
