@@ -24,12 +24,29 @@ final class DnsCacheFile {
     static final int MAX_NAMES = 4_096;
     static final int MAX_ADDRESSES = 256;
     private static final int MAX_BYTES = 64 << 20;
+    private static final String NAME_PATTERN = "[A-Za-z0-9._-]{1,254}";
     private static final Logger LOG = LoggerFactory.getLogger(DnsCacheFile.class);
 
     private final LineFile file;
 
     DnsCacheFile(Path file) {
         this.file = new LineFile(file, OwnFiles.FOR_ALL, MAX_BYTES);
+    }
+
+    /**
+     * Returns the name under which a host's recently removed addresses are stored. No real host has such a name (RFC
+     * 6761), so versions of Weir that do not store removed addresses ignore the line.
+     */
+    static String nameForRemoved(String host) {
+        return host + ".removed.invalid";
+    }
+
+    /** Adds a host's recently removed addresses to the names to write, if the file's limits allow that. */
+    static void addRemoved(Map<String, List<IpAddress>> names, String host, List<IpAddress> removed) {
+        String name = nameForRemoved(host);
+        if (!removed.isEmpty() && names.size() < MAX_NAMES && name.matches(NAME_PATTERN)) {
+            names.put(name, removed);
+        }
     }
 
     SortedMap<String, List<IpAddress>> read() {
@@ -55,7 +72,7 @@ final class DnsCacheFile {
 
     private static boolean add(String line, Map<String, List<IpAddress>> names) {
         String[] fields = line.split(" ");
-        if (fields.length < 2 || fields.length > 1 + MAX_ADDRESSES || !fields[0].matches("[A-Za-z0-9._-]{1,254}")) {
+        if (fields.length < 2 || fields.length > 1 + MAX_ADDRESSES || !fields[0].matches(NAME_PATTERN)) {
             return false;
         }
         try {

@@ -80,10 +80,10 @@ public final class NameWatch implements AutoCloseable {
         private CompletableFuture<NameStatus> running = first;
         private boolean isRunning;
 
-        WatchedName(String host, List<IpAddress> cached) {
-            this.status = new NameStatus(host, cached, Optional.empty(), 0, Optional.empty());
-            this.v4 = NamedAddresses.of(NamedAddresses.ofFamily(Family.V4, cached));
-            this.v6 = NamedAddresses.of(NamedAddresses.ofFamily(Family.V6, cached));
+        WatchedName(String host, List<IpAddress> cached, List<IpAddress> removed) {
+            this.status = new NameStatus(host, cached, Optional.empty(), 0, Optional.empty(), List.of(), removed);
+            this.v4 = NamedAddresses.restored(Family.V4, cached, removed);
+            this.v6 = NamedAddresses.restored(Family.V6, cached, removed);
         }
     }
 
@@ -114,7 +114,8 @@ public final class NameWatch implements AutoCloseable {
         runner.setTasks(refresh);
         refresh.keySet().forEach(host -> {
             if (!watched.containsKey(host)) {
-                WatchedName entry = new WatchedName(host, stored.getOrDefault(host, List.of()));
+                List<IpAddress> removed = stored.getOrDefault(DnsCacheFile.nameForRemoved(host), List.of());
+                WatchedName entry = new WatchedName(host, stored.getOrDefault(host, List.of()), removed);
                 watched.put(host, entry);
                 heapBytes += heapUse(entry.status);
                 startLookup(host);
@@ -191,7 +192,8 @@ public final class NameWatch implements AutoCloseable {
         } catch (RuntimeException e) {
             LOG.error("the result of a lookup of {} was lost", host, e);
         }
-        if (!entry.status.addresses().equals(before.addresses())) {
+        if (!entry.status.addresses().equals(before.addresses())
+                || !entry.status.former().equals(before.former())) {
             save();
         }
         if (!entry.status.refused().isEmpty() && !entry.status.refused().equals(before.refused())) {
@@ -260,6 +262,7 @@ public final class NameWatch implements AutoCloseable {
         isDirty = false;
         SortedMap<String, List<IpAddress>> names = new TreeMap<>(external);
         watched.forEach((host, entry) -> names.put(host, entry.status.addresses()));
+        watched.forEach((host, entry) -> DnsCacheFile.addRemoved(names, host, entry.status.former()));
         return names;
     }
 

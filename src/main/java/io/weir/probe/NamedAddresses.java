@@ -29,6 +29,11 @@ record NamedAddresses(SortedMap<IpAddress, Integer> missed, List<IpAddress> used
         return NONE.withAnswer(addresses, true);
     }
 
+    /** Restores one family's addresses from the cache file. The removed addresses count as missed once. */
+    static NamedAddresses restored(IpAddress.Family family, List<IpAddress> used, List<IpAddress> removed) {
+        return of(ofFamily(family, removed)).withAnswer(ofFamily(family, used), true);
+    }
+
     static List<IpAddress> ofFamily(IpAddress.Family family, List<IpAddress> addresses) {
         return addresses.stream().filter(address -> address.family() == family).toList();
     }

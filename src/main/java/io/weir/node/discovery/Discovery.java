@@ -193,7 +193,9 @@ public final class Discovery implements AutoCloseable {
             boolean isInUse = watched.containsKey(text) && sources().containsKey(text);
             Optional<Listing> saved = Optional.ofNullable(restored.get(text));
             WatchedSource entry = watched.computeIfAbsent(
-                    text, _ -> new WatchedSource(source, UNUSED_TTL, saved, configFile, fileReader, resolver));
+                    text,
+                    _ -> new WatchedSource(
+                            source, UNUSED_TTL, saved, configFile, fileReader, resolver, clock.getAsLong()));
             entry.neededAt = clock.getAsLong();
             if (!isInUse) {
                 entry.startRead(clock.getAsLong(), true);

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,16 +23,21 @@ import org.slf4j.LoggerFactory;
  * Stores the discovered targets, so that a node can start while their sources are down. Format:
  *
  * <pre>
- * weir-discovered 1
+ * weir-discovered 2
  * source SOURCE
  * ENDPOINT WEIGHT TIER [HOST]
+ * removed ENDPOINT
  * end
  * </pre>
+ *
+ * Version 1 has no "removed" lines.
  */
 final class ListingsFile {
 
     private static final Logger LOG = LoggerFactory.getLogger(ListingsFile.class);
-    private static final String HEADER = "weir-discovered 1";
+    private static final String HEADER = "weir-discovered 2";
+    private static final Set<String> READABLE_HEADERS = Set.of("weir-discovered 1", HEADER);
+    private static final String REMOVED = "removed ";
     private static final String SOURCE = "source ";
     private static final String TRAILER = "end";
     private static final int MAX_BYTES = 64 << 20;
@@ -53,16 +59,20 @@ final class ListingsFile {
 
     private static Map<String, Listing> parse(List<String> lines) {
         if (lines.size() < 2
-                || !lines.getFirst().equals(HEADER)
+                || !READABLE_HEADERS.contains(lines.getFirst())
                 || !lines.getLast().equals(TRAILER)) {
             throw new IllegalArgumentException("it is damaged, or of a later version");
         }
         Map<String, Listing> listings = new HashMap<>();
         List<Member> members = new ArrayList<>();
+        Set<Endpoint> removed = new HashSet<>();
         for (String line : lines.subList(1, lines.size() - 1).reversed()) {
             if (line.startsWith(SOURCE)) {
-                listings.put(line.substring(SOURCE.length()), new Listing(members.reversed(), Set.of()));
+                listings.put(line.substring(SOURCE.length()), new Listing(members.reversed(), removed));
                 members.clear();
+                removed.clear();
+            } else if (line.startsWith(REMOVED)) {
+                removed.add(Endpoint.parse(line.substring(REMOVED.length())));
             } else if (line.matches("\\S+ [0-9]{1,5} [0-9]{1,5}( \\S+)?")) {
                 List<String> fields = List.of(line.split(" "));
                 Endpoint endpoint = Endpoint.parse(fields.get(0));
@@ -89,6 +99,10 @@ final class ListingsFile {
                 String line = member.endpoint() + " " + member.weight() + " " + member.tier();
                 lines.add(line + member.host().map(host -> " " + host).orElse(""));
             }
+            listing.former().stream()
+                    .map(endpoint -> REMOVED + endpoint)
+                    .sorted()
+                    .forEach(lines::add);
         });
         lines.add(TRAILER);
         try {

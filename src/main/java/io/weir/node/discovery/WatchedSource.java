@@ -41,7 +41,7 @@ final class WatchedSource {
 
     /**
      * How long Weir remembers a target after it disappears from service discovery. If a drained target returns in this
-     * time, it stays drained. A restart of Weir forgets these targets.
+     * time, it stays drained. The time begins again when Weir restarts.
      */
     static final long RETENTION_MS = Duration.ofMinutes(15).toMillis();
 
@@ -94,10 +94,12 @@ final class WatchedSource {
             Optional<Listing> stored,
             Optional<Path> configFile,
             Executor fileReader,
-            NameResolver resolver) {
+            NameResolver resolver,
+            long now) {
         this.source = source;
         this.refresh = refresh;
         this.listing = stored;
+        stored.orElse(Listing.EMPTY).former().forEach(endpoint -> removedAt.put(endpoint, now));
         this.file = source.kind() == TargetSource.Kind.FILE
                 ? Optional.of(new PolledFile(TargetFile.path(source.location(), configFile)))
                 : Optional.empty();

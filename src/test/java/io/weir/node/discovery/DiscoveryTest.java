@@ -114,7 +114,7 @@ class DiscoveryTest extends DiscoveryFixture {
         }
         Path cacheFile = directory.resolve("stored");
         assertThat(cacheFile).hasContent("""
-                weir-discovered 1
+                weir-discovered 2
                 source srv:_a._tcp.test
                 10.0.0.1:80 5 0 a.
                 [2001:db8::1]:81 6 1 b.

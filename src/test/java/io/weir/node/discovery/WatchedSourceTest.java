@@ -33,7 +33,8 @@ class WatchedSourceTest extends DiscoveryFixture {
                 Optional.empty(),
                 Optional.empty(),
                 Runnable::run,
-                dns);
+                dns,
+                0);
         source.startRead(0, true);
         poll(source);
         return source;
