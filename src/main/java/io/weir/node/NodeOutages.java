@@ -71,7 +71,7 @@ final class NodeOutages {
         watch.add(Kind.DISCOVERY_FAILED, node.discovery::outages);
         watch.addSingle(Kind.ACCESS_LOG_LOSS, () -> {
             Optional<String> loss = node.statistics.accessLogProblem();
-            return loss.map(reason -> "lines of the access log are being lost: " + reason);
+            return loss.map(reason -> "lines are missing from the access log: " + reason);
         });
         watch.addSingle(Kind.RELOAD_FAILED, node.reloads()::failure);
         node.sharedConfig.addOutages(watch);

@@ -12,12 +12,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.time.Duration;
 import java.time.ZoneId;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,7 +54,12 @@ final class AccessLogWriter implements AutoCloseable {
     private final Duration pollInterval;
     private final Thread thread;
     private final CountDownLatch stop = new CountDownLatch(1);
-    private List<String> pending = List.of();
+
+    // Events that have left the subscriptions but are not written yet. They stay unformatted, because a reload may
+    // change the format.
+    private final List<FailureLog.Entry> pendingFailed = new ArrayList<>();
+    private final Deque<Sourced<Closed>> pendingClosed = new ArrayDeque<>();
+
     private volatile Optional<String> failure = Optional.empty();
     private volatile boolean mustReopen;
     private volatile long lostAtClose;
@@ -58,6 +67,33 @@ final class AccessLogWriter implements AutoCloseable {
     private long lastLossNanos;
 
     static AccessLogWriter start(FlowStream stream, FailureLog failureLog, AccessLog settings) {
+        AccessLogWriter writer = create(
+                stream.subscribeToCloses(bufferSize(settings)),
+                failureLog.subscribe(FailureLog.MAX_PER_KIND),
+                settings);
+        writer.thread.start();
+        return writer;
+    }
+
+    /** Stops this writer, and starts one with new settings. The new writer gets the lines that this one cannot write. */
+    AccessLogWriter replace(FlowStream stream, AccessLog settings) {
+        int capacity = bufferSize(settings);
+        AccessLogWriter next = create(stream.resubscribeToCloses(closedFlows, capacity), failedAttempts, settings);
+        if (stopThread()) {
+            writeRemaining();
+            file.close();
+            next.pendingFailed.addAll(pendingFailed);
+            // Without a limit, each reload during a disk failure would keep one more full buffer.
+            while (!pendingClosed.isEmpty() && next.pendingClosed.size() < capacity + BATCH_LINES) {
+                next.pendingClosed.add(pendingClosed.remove());
+            }
+            reportDiscarded(pendingClosed.size());
+        }
+        next.thread.start();
+        return next;
+    }
+
+    private static int bufferSize(AccessLog settings) {
         if (settings.bufferSize() > MAX_BUFFERED) {
             LOG.warn(
                     "access log {}: only {} lines can be buffered, not the {} of :buffer-size; {}",
@@ -66,16 +102,21 @@ final class AccessLogWriter implements AutoCloseable {
                     settings.bufferSize(),
                     Heap.ADVICE);
         }
+        return Math.min(settings.bufferSize(), MAX_BUFFERED);
+    }
+
+    private static AccessLogWriter create(
+            Subscription<Sourced<Closed>> closedFlows,
+            Subscription<FailureLog.Entry> failedAttempts,
+            AccessLog settings) {
         LogFormat format = new LogFormat(settings.format(), ZoneId.systemDefault());
-        AccessLogWriter writer = new AccessLogWriter(
-                stream.subscribeToCloses(Math.min(settings.bufferSize(), MAX_BUFFERED)),
+        return new AccessLogWriter(
+                closedFlows,
                 new RotatingFile(settings.path(), (long) settings.maxFileSizeMb() * MEGABYTE, settings.maxFiles()),
                 format::closed,
-                failureLog.subscribe(FailureLog.MAX_PER_KIND),
+                failedAttempts,
                 format::failed,
                 POLL_INTERVAL);
-        writer.thread.start();
-        return writer;
     }
 
     /** @param pollInterval the longest time between two checks for an external log rotation */
@@ -146,25 +187,36 @@ final class AccessLogWriter implements AutoCloseable {
         }
     }
 
+    private int pendingLines() {
+        return pendingFailed.size() + pendingClosed.size();
+    }
+
     private boolean fillPending() {
-        if (pending.isEmpty()) {
-            pending = take(BATCH_LINES);
+        if (pendingLines() == 0) {
+            pendingFailed.addAll(failedAttempts.take(BATCH_LINES / 2));
+            pendingClosed.addAll(closedFlows.take(BATCH_LINES - pendingFailed.size()));
         }
-        return !pending.isEmpty();
+        return pendingLines() > 0;
     }
 
     void writeNext() throws InterruptedException {
         if (!fillPending()) {
-            pending = closedFlows.next(pollInterval).map(format).stream().toList();
+            closedFlows.next(pollInterval).ifPresent(pendingClosed::add);
         }
         flush();
     }
 
-    private List<String> take(int limit) {
-        List<String> lines = new ArrayList<>(
-                failedAttempts.take(limit / 2).stream().map(failedFormat).toList());
-        closedFlows.take(limit - lines.size()).stream().map(format).forEach(lines::add);
-        return lines;
+    private void appendBatch() throws IOException {
+        int closedCount = Math.min(pendingClosed.size(), BATCH_LINES);
+        String lines = Stream.concat(
+                        pendingFailed.stream().map(failedFormat),
+                        pendingClosed.stream().limit(closedCount).map(format))
+                .collect(Collectors.joining("\n", "", "\n"));
+        file.append(lines.getBytes(StandardCharsets.US_ASCII));
+        pendingFailed.clear();
+        for (int i = 0; i < closedCount; i++) {
+            pendingClosed.remove();
+        }
     }
 
     private void flush() {
@@ -174,9 +226,8 @@ final class AccessLogWriter implements AutoCloseable {
                 file.close();
             }
             file.closeIfReplaced();
-            if (!pending.isEmpty()) {
-                file.append((String.join("\n", pending) + "\n").getBytes(StandardCharsets.US_ASCII));
-                pending = List.of();
+            if (pendingLines() > 0) {
+                appendBatch();
             } else if (failure.isPresent()) {
                 file.open();
             }
@@ -217,21 +268,40 @@ final class AccessLogWriter implements AutoCloseable {
     public void close() {
         closedFlows.close();
         failedAttempts.close();
-        stop.countDown(); // stop the writer with a latch, because an interrupt would close the file in mid-line
-        // If the wait is interrupted, leave the file alone, because the writer's thread may still be using it.
-        if (Interrupts.await(thread::join)) {
+        if (stopThread()) {
             finish();
             file.close();
         }
     }
 
+    /** Returns false if the wait was interrupted. The thread may then still use the file and the pending events. */
+    private boolean stopThread() {
+        stop.countDown(); // stop the writer with a latch, because an interrupt would close the file in mid-line
+        return Interrupts.await(thread::join);
+    }
+
     void finish() {
-        while (fillPending()) {
+        pendingFailed.addAll(failedAttempts.take(Integer.MAX_VALUE));
+        writeRemaining();
+        reportDiscarded(pendingLines());
+    }
+
+    /** Writes the pending events and all buffered closed flows. After a write error, the rest stays pending. */
+    private void writeRemaining() {
+        pendingClosed.addAll(closedFlows.take(Integer.MAX_VALUE));
+        while (pendingLines() > 0) {
             flush();
             if (failure.isPresent()) {
-                lostAtClose += pending.size() + take(Integer.MAX_VALUE).size();
                 return;
             }
+        }
+    }
+
+    private void reportDiscarded(int lines) {
+        lostAtClose += lines;
+        if (failure.isPresent() && lostLines() > 0) {
+            String lost = Plural.of(lostLines(), "line was", "lines were");
+            LOG.warn("access log {}: the file is closed; {} lost in total", file.path(), lost);
         }
     }
 }

@@ -29,8 +29,14 @@ public final class FlowStatistics implements AutoCloseable {
         if (next.equals(settings)) {
             return;
         }
-        writer.ifPresent(AccessLogWriter::close);
-        writer = next.enabled() ? Optional.of(AccessLogWriter.start(stream, failures, next)) : Optional.empty();
+        if (!next.enabled()) {
+            writer.ifPresent(AccessLogWriter::close);
+            writer = Optional.empty();
+        } else if (writer.isPresent()) {
+            writer = Optional.of(writer.get().replace(stream, next));
+        } else {
+            writer = Optional.of(AccessLogWriter.start(stream, failures, next));
+        }
         settings = next;
     }
 

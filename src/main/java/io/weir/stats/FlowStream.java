@@ -92,6 +92,14 @@ public final class FlowStream implements AutoCloseable {
         return closes.subscribe(capacity);
     }
 
+    /** Replaces a subscription with one of another capacity. Each event reaches exactly one of the two. */
+    Subscription<Sourced<Closed>> resubscribeToCloses(Subscription<Sourced<Closed>> previous, int capacity) {
+        synchronized (closes) {
+            previous.close();
+            return closes.subscribe(capacity);
+        }
+    }
+
     public Subscription<ProbeRequest> subscribeToProbes(int capacity) {
         return probes.subscribe(capacity);
     }
@@ -129,7 +137,9 @@ public final class FlowStream implements AutoCloseable {
         events.tell(event);
         sourced.tell(new Sourced<>(event, raw.source()));
         if (event instanceof Closed closing) {
-            closes.tell(new Sourced<>(closing, raw.source()));
+            synchronized (closes) {
+                closes.tell(new Sourced<>(closing, raw.source()));
+            }
         }
     }
 
