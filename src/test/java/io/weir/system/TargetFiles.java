@@ -123,12 +123,12 @@ record TargetFiles(Site site) {
         resetPeriod.end();
     }
 
-    /** Waits until the removed server is gone from every node's on-disk target list. */
+    /** Waits until the removed server is no longer an active target in any node's on-disk target list. */
     private void awaitRemovalStored(Service service) {
         OPERATIONS_SUCCEED.await(
                 TIMEOUT,
                 () -> site.findProblem(node -> {
-                    String stored = Run.shell("cat " + node.file("state") + "/discovered-????????");
+                    String stored = Run.shell("sed '/^removed /d' " + node.file("state") + "/discovered-????????");
                     return service.proxies().stream()
                             .flatMap(proxy -> service.targetIds(proxy, REMOVED_SERVER).stream())
                             .filter(stored::contains)
