@@ -13,6 +13,7 @@ import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.dataplane.maps.Counters;
 import io.weir.flow.FlowRecord;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Tables.State;
@@ -77,6 +78,29 @@ abstract class ReplicaTakeoverCases extends ReplicasFixture {
             Packet data = script.tcp(CLIENT, VIP, ACK);
             script.fromClient(data).promoting(TARGET).sent(script.forwarded(data));
             assertThat(events(script)).containsExactly("opened, promoted at 100 s");
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void a_handover_is_counted_only_when_a_local_flow_moves_to_a_peer(Family family) {
+        runWithReplicas(family, Row.DEFAULT_CAPACITY, (script, replicas) -> {
+            Counters counters = new Counters(script.path().objects()::map);
+            long before = counters.handovers();
+            List<FlowRecord> flows = List.of(flow(script, CLIENT, VIP, TARGET));
+            script.handshake();
+            replicas.put(PEER, List.of(flow(script, OTHER_CLIENT, VIP, TARGET)));
+            assertThat(counters.handovers()).as("a replica of another flow").isEqualTo(before);
+            assertThat(replicas.put(PEER, flows).kept()).hasSize(1);
+            assertThat(counters.handovers()).as("the flow is still active here").isEqualTo(before);
+
+            script.advanceTime(5);
+            replicas.put(PEER, flows);
+            assertThat(activeFlows(script, TARGET)).isZero();
+            assertThat(counters.handovers()).as("the flow has moved").isEqualTo(before + 1);
+
+            replicas.put(PEER, flows);
+            assertThat(counters.handovers()).as("a repeated report").isEqualTo(before + 1);
         });
     }
 

@@ -133,13 +133,17 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
         String proxies = scenario.services().stream()
                 .flatMap(service -> service.proxies().stream().map(proxy -> proxy(service, proxy)))
                 .collect(Collectors.joining("\n  "));
+        // With a short interval, a peer's count would rarely be out of date when the connections move.
+        int drainCheckMs = scenario.has(Feature.DRAIN_FAILOVER) ? 2000 : 200;
         return """
                 {:proxies
                  [%s]
                  :settings
-                 {:closing-timeout-sec 3 :udp-timeout-sec 3 :recovery-step-sec 0 :drain-check-interval-ms 200%s}}
+                 {:closing-timeout-sec 3 :udp-timeout-sec 3 :recovery-step-sec 0 :drain-check-interval-ms %d%s}}
                 """.formatted(
-                proxies, nodeSettings.stream().map(line -> "\n  " + line).collect(Collectors.joining()));
+                        proxies,
+                        drainCheckMs,
+                        nodeSettings.stream().map(line -> "\n  " + line).collect(Collectors.joining()));
     }
 
     private String proxy(Service service, String proxy) {

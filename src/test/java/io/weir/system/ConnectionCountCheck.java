@@ -35,6 +35,30 @@ final class ConnectionCountCheck {
         });
     }
 
+    /** In an active/standby cluster, waits until the active node counts these connections. */
+    static void awaitTakeover(Site site, List<Connection> connections) {
+        if (site.steering.usesAllNodes()) {
+            return;
+        }
+        Node node = site.steering.activeNode();
+        COUNTS_MATCH.await(
+                SETTLE_TIMEOUT,
+                () -> node.get("traffic")
+                        .path("targets")
+                        .valueStream()
+                        .filter(row -> row.at("/volume/open").asLong() < minCount(site, connections, row))
+                        .map(row ->
+                                row.path("proxy-name").asText() + ": " + node + " counts too few connections: " + row)
+                        .findFirst());
+    }
+
+    private static long minCount(Site site, List<Connection> connections, JsonNode row) {
+        return connections.stream()
+                .filter(connection -> belongsTo(connection, row))
+                .filter(connection -> connection.isOpenAtServer() && mustBeCounted(site.history, connection))
+                .count();
+    }
+
     private static Optional<String> mismatch(Site site, JsonNode row, List<JsonNode> rows) {
         List<Long> counts = rows.stream()
                 .filter(other -> other.path("proxy-name").equals(row.path("proxy-name"))
@@ -46,9 +70,7 @@ final class ConnectionCountCheck {
                 .filter(connection -> belongsTo(connection, row))
                 .toList();
         long sockets = connections.stream().filter(Connection::isOpenAtServer).count();
-        long min = connections.stream()
-                .filter(connection -> connection.isOpenAtServer() && mustBeCounted(site.history, connection))
-                .count();
+        long min = minCount(site, connections, row);
         long max = connections.stream()
                 .mapToLong(connection -> maxCount(site, connection))
                 .sum();

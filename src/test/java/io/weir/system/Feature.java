@@ -131,7 +131,10 @@ enum Feature {
     RESIZE(Kind.NEWER_EVENT),
 
     /** The network ignores ARP announcements, so a new master must run a script to move the VIPs. See {@link Cloud}. */
-    ADDRESS_HOOK(Kind.NEWER_SITE);
+    ADDRESS_HOOK(Kind.NEWER_SITE),
+
+    /** The active node goes into standby while a draining server still has connections. */
+    DRAIN_FAILOVER(Kind.NEWER_EVENT);
 
     /**
      * The categories of features. Five of them apply to a single service: MODE, FAMILY, OPTION, NEWER_OPTION and

@@ -55,7 +55,8 @@ record Scenario(
         }
         return new Scenario(seed, features, events, services, false)
                 .withConfigFaults()
-                .withNewerEvents();
+                .withNewerEvents()
+                .withOptionalEvent(Feature.DRAIN_FAILOVER);
     }
 
     /**
@@ -98,10 +99,16 @@ record Scenario(
     private Scenario withNewerEvents() {
         Random random = Seed.random(Objects.hash(seed, Kind.NEWER_EVENT.name()));
         return withEvents(
-                Kind.NEWER_EVENT.features().stream()
+                Stream.of(Feature.REBALANCE, Feature.RESIZE)
                         .filter(_ -> random.nextInt(3) > 0)
                         .toList(),
                 random);
+    }
+
+    /** Inserts an event into half of the scenarios. A separate random generator keeps the other events in order. */
+    private Scenario withOptionalEvent(Feature event) {
+        Random random = Seed.random(Objects.hash(seed, event.name()));
+        return random.nextBoolean() ? withEvents(List.of(event), random) : this;
     }
 
     private Scenario withEvents(List<Feature> additions, Random random) {

@@ -133,8 +133,25 @@ record ServerEvents(Site site, History history, int server) {
     }
 
     void drain() {
+        drain(site.nodes.getLast(), () -> {});
+    }
+
+    /**
+     * Starts the drain on the active node. That node then counts just before its peers do, so their reports are as old
+     * as possible when the connections move.
+     */
+    void drainDuringFailover() {
+        drain(site.steering.activeNode(), () -> {
+            List<Connection> held = established();
+            history.log("fail over with " + held.size() + " connections to the draining server");
+            new NodeEvents(site, history).standby(false);
+            ConnectionCountCheck.awaitTakeover(site, held);
+            ScenarioRunner.letTrafficRun();
+        });
+    }
+
+    private void drain(Node node, Runnable whileDraining) {
         history.log("drain server " + server);
-        Node node = site.nodes.getLast();
         Period changePeriod = beginPoolChange();
         List<String> targets = services().stream()
                 .flatMap(service ->
@@ -149,7 +166,9 @@ record ServerEvents(Site site, History history, int server) {
                 connection -> connection.server == server
                         && !connection.plan.service().has(STORED_PERSISTENCE));
         ScenarioRunner.letTrafficRun();
-        requireDrainsPending(node.get("drains"), openConnections);
+        whileDraining.run();
+        // A completed drain stays completed, so this also detects a count that was 0 for only a moment.
+        site.nodes.forEach(reporter -> requireDrainsPending(reporter, openConnections));
 
         history.log("disconnect the clients of the drained server");
         DRAINS_COMPLETE.await(DRAIN_TIMEOUT, () -> {
@@ -168,15 +187,16 @@ record ServerEvents(Site site, History history, int server) {
         restore(changePeriod);
     }
 
-    private void requireDrainsPending(JsonNode drains, List<Connection> openConnections) {
-        for (JsonNode drain : drains) {
+    private void requireDrainsPending(Node node, List<Connection> openConnections) {
+        for (JsonNode drain : node.get("drains")) {
             Optional<Connection> stillOpen = openConnections.stream()
                     .filter(connection -> connection.isOpenAtServer()
                             && ConnectionCountCheck.mustBeCounted(history, connection)
                             && ConnectionCountCheck.belongsTo(connection, drain))
                     .findFirst();
             if (stillOpen.isPresent() && drain.path("status").asText().equals("completed")) {
-                throw DRAINS_COMPLETE.violated(stillOpen.get() + " is open, but its drain is over: " + drain);
+                throw DRAINS_COMPLETE.violated(
+                        stillOpen.get() + " is open, but its drain is over on " + node + ": " + drain);
             }
         }
     }

@@ -52,6 +52,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Runs a few random scenarios with fixed seeds. Use {@code ./weir system-test} to run more scenarios. */
@@ -92,7 +93,7 @@ class SystemTest {
                         .as("the scenario of seed %d has changed: choose a seed that covers %s", seed, featureSets)
                         .anyMatch(service -> service.features().containsAll(features))));
 
-        assertScenariosPass(SEEDS.keySet());
+        assertScenariosPass(SEEDS.keySet().stream().map(Scenario::of));
     }
 
     /** The data path has a separate search for equal weights, which a connection limit in any service disables. */
@@ -108,14 +109,14 @@ class SystemTest {
                             service -> service.has(feature) && service.has(LEAST_CONNECTIONS) && !service.has(WEIGHTS));
         }
 
-        assertScenariosPass(Set.of(seed));
+        assertScenariosPass(Stream.of(Scenario.of(seed)));
     }
 
-    private static void assertScenariosPass(Set<Long> seeds) {
+    static void assertScenariosPass(Stream<Scenario> scenarios) {
         // Run the scenarios in parallel, because they spend most of their time waiting.
-        List<CompletableFuture<Outcome>> runs = seeds.stream()
-                .map(seed -> CompletableFuture.supplyAsync(
-                        () -> ScenarioRunner.run(Scenario.of(seed), ROOT), Thread.ofPlatform()::start))
+        List<CompletableFuture<Outcome>> runs = scenarios
+                .map(scenario -> CompletableFuture.supplyAsync(
+                        () -> ScenarioRunner.run(scenario, ROOT), Thread.ofPlatform()::start))
                 .toList();
 
         assertThat(runs.stream()

@@ -57,6 +57,7 @@ final class EngineFixture {
         }
     };
     long nowMs = 1_000_000;
+    long handovers;
     Engine engine;
 
     EngineFixture() {
@@ -90,6 +91,11 @@ final class EngineFixture {
             Map<Integer, Duration> ages = new HashMap<>();
             oldestFlowStartMs.forEach((proxy, startMs) -> ages.put(proxy, Duration.ofMillis(nowMs - startMs)));
             return ages;
+        }
+
+        @Override
+        public long handovers() {
+            return handovers;
         }
 
         @Override
