@@ -181,6 +181,46 @@ class NameWatchTest {
     }
 
     @Test
+    void removed_addresses_survive_a_restart_but_are_not_used(@TempDir Path directory) {
+        Path file = cacheWithRemovedAddresses(directory);
+        for (Answer answer : List.of(new Answer(TIMEOUT, TIMEOUT), new Answer(found("10.0.0.1"), NO_V6))) {
+            try (NameWatch watch = startWithCache(file, answer)) {
+                NameStatus status = watch.statuses().get("web");
+                assertThat(status.addresses()).hasToString("[10.0.0.1]");
+                assertThat(status.former()).hasToString("[10.0.0.2, 2001:db8::1]");
+            }
+        }
+    }
+
+    @Test
+    void removed_addresses_expire_from_the_cache_file_after_a_restart(@TempDir Path directory) {
+        Path file = cacheWithRemovedAddresses(directory);
+        try (NameWatch watch = startWithCache(file, new Answer(TIMEOUT, TIMEOUT))) {
+            for (int misses = 1; misses <= NamedAddresses.MAX_MISSES; misses++) {
+                assertThat(watch.statuses().get("web").former()).hasSize(2);
+                resolveAgain(watch, "web", found("10.0.0.1"), NO_V6);
+            }
+            assertThat(watch.statuses().get("web").former()).isEmpty();
+        }
+        assertThat(file).hasContent("web 10.0.0.1");
+    }
+
+    private Path cacheWithRemovedAddresses(Path directory) {
+        Path file = directory.resolve("names");
+        try (NameWatch watch = startWithCache(file, new Answer(found("10.0.0.2"), found("2001:db8::1")))) {
+            resolveAgain(watch, "web", found("10.0.0.1"), NO_V6);
+        }
+        return file;
+    }
+
+    private NameWatch startWithCache(Path file, Answer firstAnswer) {
+        resolver.answers.put("web", firstAnswer);
+        NameWatch watch = resolver.newWatch(Optional.of(file));
+        watch.setNames(Map.of("web", REFRESH));
+        return watch;
+    }
+
+    @Test
     void a_manual_lookup_reuses_a_running_lookup_of_the_same_name() {
         resolver.delaysAnswers = true;
         NameWatch watch = resolver.newWatch(Optional.empty());

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Listing;
 import io.weir.lab.Await;
+import io.weir.model.Endpoint;
 import io.weir.model.Outage;
 import io.weir.probe.NameResolver.ServiceAnswer;
 import java.io.IOException;
@@ -129,6 +130,78 @@ class DiscoveryTest extends DiscoveryFixture {
         Files.writeString(cacheFile, Files.readString(cacheFile).replace("end\n", ""));
         try (Discovery discovery = discovery()) {
             assertThat(startSrv(discovery)).containsOnlyKeys(SRV);
+        }
+    }
+
+    @Test
+    void the_removed_targets_of_each_source_survive_a_restart() throws IOException {
+        String sources = "[{:file \"web\"} {:srv \"_a._tcp.test\"}]";
+        replaceTargetFile("10.0.0.8:80\n10.0.0.9:80\n");
+        dns.setSrvRecords("1 5 80 a. 10.0.0.1, 1 5 81 b. 2001:db8::1");
+        Map<String, Listing> before;
+        try (Discovery discovery = discovery()) {
+            start(discovery, sources);
+            replaceTargetFile("10.0.0.8:80\n");
+            dns.setSrvRecords("1 5 80 a. 10.0.0.1");
+            clockMs.addAndGet(30_000);
+            Await.until(
+                    "both sources have lost a target",
+                    () -> discovery.listings().values().stream()
+                            .allMatch(listing -> listing.former().size() == 1));
+            before = discovery.listings();
+        }
+        assertThat(directory.resolve("stored")).hasContent("""
+                weir-discovered 2
+                source file:web
+                10.0.0.8:80 100 0
+                removed 10.0.0.9:80
+                source srv:_a._tcp.test
+                10.0.0.1:80 5 0 a.
+                removed [2001:db8::1]:81
+                end
+                """);
+        try (Discovery discovery = discovery()) {
+            assertThat(start(discovery, sources)).isEmpty();
+            assertThat(discovery.listings()).isEqualTo(before);
+        }
+    }
+
+    @Test
+    void the_retention_time_of_a_removed_target_begins_again_at_a_restart() throws IOException {
+        Path cacheFile = Files.writeString(directory.resolve("stored"), """
+                weir-discovered 2
+                source srv:_a._tcp.test
+                10.0.0.1:80 5 0 a.
+                removed 10.0.0.2:80
+                end
+                """);
+        dns.setSrvRecords("1 5 80 a. 10.0.0.1");
+        clockMs.set(10 * WatchedSource.RETENTION_MS);
+        try (Discovery discovery = discovery()) {
+            startSrv(discovery);
+            clockMs.addAndGet(WatchedSource.RETENTION_MS);
+            discovery.poll();
+            assertThat(discovery.listings().get(SRV).former()).containsExactly(Endpoint.of("10.0.0.2", 80));
+
+            clockMs.incrementAndGet();
+            discovery.poll();
+            assertThat(discovery.listings().get(SRV).former()).isEmpty();
+        }
+        assertThat(cacheFile).content().doesNotContain("removed");
+    }
+
+    @Test
+    void a_cache_file_of_version_1_is_still_read() throws IOException {
+        Files.writeString(directory.resolve("stored"), """
+                weir-discovered 1
+                source srv:_a._tcp.test
+                10.0.0.1:80 5 0 a.
+                end
+                """);
+        try (Discovery discovery = discovery()) {
+            assertThat(startSrv(discovery)).isEmpty();
+            assertThat(text(discovery.listings().get(SRV))).isEqualTo("10.0.0.1:80=5/0");
+            assertThat(discovery.listings().get(SRV).former()).isEmpty();
         }
     }
 
