@@ -24,7 +24,7 @@ class FlowStreamTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    private static final IndexLookup NAMES = new IndexLookup() {
+    static final IndexLookup NAMES = new IndexLookup() {
         @Override
         public Optional<String> proxy(int number) {
             return number == 3 ? Optional.of("web") : Optional.empty();
