@@ -125,3 +125,19 @@ tests:
       - expr: ALERTS
         eval_time: 20m
         exp_samples: []
+
+  # A node that has no room for replicas reports the problem table_full, but drops no packets. Each node gets at most one alert.
+  - interval: 30s
+    input_series:
+      - {series: 'lb_outages{instance="problem", kind="table_full"}', values: '1x60'}
+      - {series: 'lb_verdicts_total{instance="problem", verdict="dropped", reason="no_room"}', values: '0x60'}
+      - {series: 'lb_outages{instance="both", kind="table_full"}', values: '1x60'}
+      - {series: 'lb_verdicts_total{instance="both", verdict="dropped", reason="no_room"}', values: '0+1x60'}
+      - {series: 'lb_outages{instance="recovered", kind="table_full"}', values: '1x30 0x29'}
+      - {series: 'lb_outages{instance="other", kind="vip_missing"}', values: '1x60'}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="WeirTableFull", alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{instance="problem"}', value: 1}
+          - {labels: '{instance="both"}', value: 1}
