@@ -72,8 +72,13 @@ public final class Daemon implements Configurations, AutoCloseable {
 
         // 7. Create the components of the daemon. Steps 1 to 6 are in the constructor of Node.
         this.readiness = new VipReadiness(node, settings.pinPath());
-        this.rebalancer = new Rebalancer(
-                new Rebalancer.NodeParts(node.engine, node.dataplane, node.dataplane.loads(), node.counts, this::role));
+        this.rebalancer = new Rebalancer(new Rebalancer.NodeParts(
+                node.engine,
+                node.dataplane,
+                node.dataplane.loads(),
+                node.counts,
+                this::role,
+                node.dataplane::handovers));
         UnaryOperator<ConfigSource.Proposal> merger = revisions().isPresent()
                 ? new RevisionMerger(revisions().get(), node.operations::replaceLocal, request.desired())
                 : UnaryOperator.identity();

@@ -210,8 +210,10 @@ public final class AdminFixture implements AutoCloseable {
 
     public volatile Map<String, VipRole> vipRoles = Map.of("clients", new VipRole.Master(0));
 
-    public final Rebalancer rebalancer = new Rebalancer(
-            new Rebalancer.NodeParts(engine, flows, loads, counts, () -> new Rebalancer.NodeRole(vipRoles, false, 1)));
+    public volatile long handovers;
+
+    public final Rebalancer rebalancer = new Rebalancer(new Rebalancer.NodeParts(
+            engine, flows, loads, counts, () -> new Rebalancer.NodeRole(vipRoles, false, 1), () -> handovers));
 
     public ManagedNode node() {
         return new ManagedNode(

@@ -41,6 +41,7 @@ final class Rebalance implements RunningRebalance {
     private final int rate;
     private final Runnable onEnd;
     private final StopConditions stopConditions;
+    private final long handoversAtStart;
     private final List<String> notes;
 
     /** The pools that were unbalanced when this rebalance began. */
@@ -64,6 +65,7 @@ final class Rebalance implements RunningRebalance {
         this.rate = rate;
         this.onEnd = onEnd;
         this.stopConditions = new StopConditions(node, groups);
+        this.handoversAtStart = node.handovers().getAsLong();
         groups.count(node.flows());
         this.unbalanced = groups.pools.values().stream()
                 .filter(pool -> !pool.isBalanced())
@@ -144,6 +146,12 @@ final class Rebalance implements RunningRebalance {
     }
 
     private RebalanceView finish() {
+        // Without notifications from keepalived, the node's role does not show a failover. A pool that has lost all its
+        // connections to the new master would count as balanced.
+        boolean hasLostMost = unbalanced.stream().anyMatch(pool -> 2 * pool.open() < pool.openAtStart);
+        if (hasLostMost && node.handovers().getAsLong() != handoversAtStart) {
+            return stop("connections have moved to another node; run the command on that node");
+        }
         if (unbalanced.stream().allMatch(TargetPool::isBalanced)) {
             return end(RebalanceStatus.BALANCED, "the connections are balanced");
         }

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Decides whether a proxy can be rebalanced, and allows one {@link Rebalance} per proxy at a time. Thread-safe. */
@@ -33,8 +34,14 @@ public final class Rebalancer implements Rebalances, AutoCloseable {
         }
     }
 
+    /** @param handovers a counter that changes whenever a flow moves from this node to a peer */
     public record NodeParts(
-            Engine engine, TrackedFlows flows, TargetLoads loads, DataPathCounts counts, Supplier<NodeRole> role) {}
+            Engine engine,
+            TrackedFlows flows,
+            TargetLoads loads,
+            DataPathCounts counts,
+            Supplier<NodeRole> role,
+            LongSupplier handovers) {}
 
     private final NodeParts node;
     private final Map<String, Rebalance> running = new ConcurrentHashMap<>();

@@ -71,6 +71,25 @@ class RebalanceCommandTest extends NodeCommandFixture {
     }
 
     @Test
+    void a_rebalance_exits_with_1_if_the_connections_move_to_a_peer_without_a_role_change() {
+        fixture.flows.afterEnd = _ -> {
+            fixture.flows.table.clear();
+            fixture.handovers++;
+        };
+        assertThat(run("rebalance", "web", "--yes")).isEqualTo(ExitCode.FAILED);
+        assertThat(out.toString()).contains("stopped, because connections have moved to another node");
+    }
+
+    @Test
+    void a_rebalance_succeeds_while_other_connections_move_to_a_peer() {
+        fixture.flows.afterEnd = flow -> {
+            fixture.flows.table.add(new TrackedFlow(flow, 1, 1, false, Optional.empty()));
+            fixture.handovers++;
+        };
+        assertThat(run("rebalance", "web", "--yes")).isEqualTo(ExitCode.DONE);
+    }
+
+    @Test
     void an_unknown_proxy_and_an_invalid_rate_are_refused() {
         assertThat(run("rebalance", "wep")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString()).contains("the nearest known one is web");
