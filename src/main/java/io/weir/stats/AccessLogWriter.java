@@ -77,14 +77,14 @@ final class AccessLogWriter implements AutoCloseable {
 
     /** Stops this writer, and starts one with new settings. The new writer gets the lines that this one cannot write. */
     AccessLogWriter replace(FlowStream stream, AccessLog settings) {
-        int capacity = bufferSize(settings);
-        AccessLogWriter next = create(stream.resubscribeToCloses(closedFlows, capacity), failedAttempts, settings);
+        AccessLogWriter next =
+                create(stream.resubscribeToCloses(closedFlows, bufferSize(settings)), failedAttempts, settings);
         if (stopThread()) {
             writeRemaining();
             file.close();
             next.pendingFailed.addAll(pendingFailed);
             // Without a limit, each reload during a disk failure would keep one more full buffer.
-            while (!pendingClosed.isEmpty() && next.pendingClosed.size() < capacity + BATCH_LINES) {
+            while (!pendingClosed.isEmpty() && next.pendingClosed.size() < MAX_BUFFERED + BATCH_LINES) {
                 next.pendingClosed.add(pendingClosed.remove());
             }
             reportDiscarded(pendingClosed.size());

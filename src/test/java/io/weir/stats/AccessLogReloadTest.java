@@ -94,7 +94,8 @@ class AccessLogReloadTest {
                     () -> reads == totalReads && statistics.accessLogProblem().isPresent());
 
             statistics.configureAccessLog(settings(Format.CLF, notADirectory.resolve("still-wrong.log")));
-            statistics.configureAccessLog(settings(Format.JSON, log));
+            // The new buffer holds one read's events, but not the backlog.
+            statistics.configureAccessLog(new AccessLog(true, Format.JSON, log, 100, 1, 2 * EVENTS_PER_READ));
 
             assertThat(statistics.accessLogProblem()).isEmpty();
         }
