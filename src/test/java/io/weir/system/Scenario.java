@@ -98,6 +98,7 @@ record Scenario(
      */
     private Scenario withNewerEvents() {
         Random random = Seed.random(Objects.hash(seed, Kind.NEWER_EVENT.name()));
+        // A longer list would change the scenarios of existing seeds. Add further events with withOptionalEvent().
         return withEvents(
                 Stream.of(Feature.REBALANCE, Feature.RESIZE)
                         .filter(_ -> random.nextInt(3) > 0)
