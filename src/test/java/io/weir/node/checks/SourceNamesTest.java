@@ -50,7 +50,8 @@ class SourceNamesTest {
 
         assertThat(resolvedPrefixes(cache, Map.of("web.test", List.of("10.0.0.8"))))
                 .isEqualTo(office);
-        assertThat(cache).hasContent("office.test 198.51.100.4\nweb.test 10.0.0.8\n");
+        assertThat(cache)
+                .hasContent("office.test 198.51.100.4\nweb.test 10.0.0.8\nweb.test.removed.invalid 10.0.0.7\n");
     }
 
     private static CompletableFuture<Answer> answer(List<String> addresses) {
