@@ -19,6 +19,8 @@ public final class Bench {
     /** The prefix of the names of all resources that the benchmarks create. */
     static final String NAME = "weirbench";
 
+    private static final int DEFAULT_ROUNDS = 3;
+
     private static final List<ControlBenchmark> CONTROL = List.of(
             new Starts(),
             new JavaApi(),
@@ -51,21 +53,31 @@ public final class Bench {
         if (options.flag("--against")) {
             throw new Options.UsageException("--against can be given only once");
         }
-        if (options.flag(DataPaths.NAME)) {
-            return runCompared(List.of(new DataPaths(Checkout.WORKING_TREE, other)), options);
+        OptionalInt rounds = options.positive("--rounds");
+        List<Part> parts = comparedParts(other, rounds, options);
+        return parts.isEmpty()
+                ? Comparison.run(
+                        Checkout.WORKING_TREE.root(), other.root(), rounds.orElse(DEFAULT_ROUNDS), options.remaining())
+                : runCompared(parts, options);
+    }
+
+    /**
+     * Returns the selected benchmarks that measure both trees from this process, and consumes their options. These
+     * benchmarks are the default, because the others take hours and need the same benchmark code in both trees.
+     */
+    static List<Part> comparedParts(Checkout other, OptionalInt rounds, Options options) {
+        boolean namesNoPart = List.of("--long", "-v").containsAll(options.remaining());
+        Options selection = namesNoPart ? new Options(DataPaths.NAME, ControlPart.ALL) : options;
+        List<Part> parts = new ArrayList<>(
+                controlParts(selection, Optional.of(new ControlPart.Baseline(other, rounds.orElse(DEFAULT_ROUNDS)))));
+        if (selection.flag(DataPaths.NAME)) {
+            if (parts.isEmpty() && rounds.isPresent()) {
+                throw new Options.UsageException(
+                        "--rounds does not apply to " + DataPaths.NAME + "; use --long for more samples");
+            }
+            parts.addFirst(new DataPaths(Checkout.WORKING_TREE, other));
         }
-        int rounds = options.positive("--rounds").orElse(3);
-        Optional<ControlPart.Baseline> baseline = Optional.of(new ControlPart.Baseline(other, rounds));
-        List<Part> control = controlParts(options, baseline);
-        if (!control.isEmpty()) {
-            return runCompared(control, options);
-        }
-        int status = Comparison.run(Checkout.WORKING_TREE.root(), other.root(), rounds, options.remaining());
-        if (status != 0 || !List.of("--long", "-v").containsAll(options.remaining())) {
-            return status;
-        }
-        // No part was named. A release's own benchmarks lack the control plane parts, so measure both trees from here.
-        return runCompared(controlParts(new Options(ControlPart.ALL), baseline), options);
+        return parts;
     }
 
     /** Returns the control plane benchmarks that the command line selects, and consumes their options. */

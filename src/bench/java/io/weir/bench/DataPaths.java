@@ -31,6 +31,9 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
     private static final int NEW_FLOW_PACKETS = 2048;
     private static final int BURSTS = 40;
 
+    /** A row counts as slower if its whole confidence interval lies above this ratio. */
+    private static final double MAX_RATIO = 1.05;
+
     /** Measures one burst of packets on a node, in nanoseconds per packet. */
     private interface Burst {
         double measure(DrivenNode node) throws Exception;
@@ -43,7 +46,7 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
      * @param baseline the baseline build's median nanoseconds per packet
      * @param ratio the median ratio of this build's time to the baseline's time
      */
-    private record Sample(double current, double baseline, double ratio) {}
+    record Sample(double current, double baseline, double ratio) {}
 
     @Override
     public String name() {
@@ -84,7 +87,7 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
         }
     }
 
-    private static Row row(String name, List<Sample> results) {
+    static Row row(String name, List<Sample> results) {
         Map<String, Samples> values = new LinkedHashMap<>();
         values.put(
                 CURRENT,
@@ -95,6 +98,7 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
         Samples ratios = new Samples(results.stream().mapToDouble(Sample::ratio).toArray());
         Samples interval = ratios.confidenceIntervalOfMedian();
         return Row.of(name, "ns a packet", values)
+                .withGoal(Goal.atMost("lower bound of the ratio", interval.min(), MAX_RATIO))
                 .withNote(String.format(
                         Locale.ROOT, "ratio %.2f, %.2f to %.2f", ratios.median(), interval.min(), interval.max()));
     }
