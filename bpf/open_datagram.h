@@ -98,7 +98,7 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 	 * Skip the rate limits for a datagram that Weir is about to fragment. Its fragments will pass through this
 	 * function again, and the datagram is counted then.
 	 */
-	if (entry->flow.mode & (MODE_FULL_NAT | MODE_DSR) &&
+	if (must_bypass_stack(&scratch->packet, &scratch->rewrite) &&
 	    obstacle_without_stack(&scratch->packet, &scratch->rewrite) == REASON_FRAGMENTED)
 		return STEP_TRANSLATE;
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Fragments an IPv4 packet that exceeds the MTU of its next hop and has no DF flag (RFC 791 section 3.2). This is
- * needed in full NAT and direct server return, whose packets cannot be left to the kernel's stack.
+ * needed for packets that cannot be left to the kernel's stack; see must_bypass_stack().
  *
  * A BPF program cannot allocate a packet, so the fragments are made from clones:
  *

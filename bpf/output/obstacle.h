@@ -59,11 +59,20 @@ static __always_inline bool may_fragment(const struct packet *packet)
 }
 
 /*
- * Checks the route, TTL and MTU of a packet that Weir must forward without the kernel's help (full NAT or DSR). Returns
- * the problem, or REASON_NONE.
- *
- * The kernel would not forward such a packet: in full NAT the source is a local address, and in DSR the destination is
- * still the VIP.
+ * Whether the kernel would not forward this packet after translation:
+ * - In full NAT, the source is a local address.
+ * - In DSR, the destination is still the VIP.
+ * - A local client's packet keeps its route to the VIP, so the kernel would deliver the packet to this host.
+ */
+static __always_inline bool must_bypass_stack(const struct packet *packet, const struct rewrite *rewrite)
+{
+	return rewrite->mode & (MODE_FULL_NAT | MODE_DSR) ||
+	       (packet->interface == LOOPBACK_INTERFACE && rewrite->direction == DIRECTION_FORWARD);
+}
+
+/*
+ * Checks the route, TTL and MTU of a packet that Weir must forward without the kernel's help; see must_bypass_stack().
+ * Returns the problem, or REASON_NONE.
  */
 static __always_inline enum reason obstacle_without_stack(const struct packet *packet, const struct rewrite *rewrite)
 {

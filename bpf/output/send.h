@@ -139,7 +139,7 @@ __noinline enum reason obstacle_of(hook_context *context, struct packet *packet,
 
 	if (!packet || !rewrite)
 		return REASON_REWRITE_FAILED;
-	if (rewrite->mode & (MODE_FULL_NAT | MODE_DSR) && !packet->egress)
+	if (must_bypass_stack(packet, rewrite) && !packet->egress)
 		return obstacle_without_stack(packet, rewrite);
 	hop = &rewrite->hop;
 	obstacle = packet->egress ? REASON_NONE : hop_obstacle(packet, hop);

@@ -280,6 +280,18 @@ class LocalClientsTest {
     }
 
     @Test
+    @Order(2)
+    void large_datagrams_of_a_local_client_also_reach_the_server_in_nat_mode() throws IOException {
+        try (StrictUdpClient ipv4 = StrictUdpClient.open(office.balancer, OfficeNetwork.VIP.v4(), 88);
+                StrictUdpClient ipv6 = StrictUdpClient.open(office.balancer, OfficeNetwork.VIP.v6(), 88)) {
+            assertThat(ipv4.exchange(3000)).isEqualTo("far");
+            assertThatThrownBy(() -> ipv6.exchange(3000), "the ICMP error that reports the path MTU")
+                    .isExactlyInstanceOf(SocketException.class);
+            assertThat(ipv6.exchange(3000)).isEqualTo("far");
+        }
+    }
+
+    @Test
     @Order(3)
     void a_nat_proxy_without_the_hairpin_option_refuses_loopback_clients() throws IOException {
         // As a control, check that a local client is served on the host's eth0 address.
