@@ -232,6 +232,11 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(hostTables::writeAddresses);
     }
 
+    /** See {@link SourceNat#usedAsSource}. Thread-safe. */
+    public Set<IpAddress> usedAsSource(Set<IpAddress> addresses) {
+        return KernelErrors.translate(() -> sourceNat.usedAsSource(addresses));
+    }
+
     /** Adapts the NAT source ports to the current ip_local_port_range. Thread-safe. */
     public void refreshSourcePorts() {
         KernelErrors.run(sourceNat::refreshPorts);

@@ -111,7 +111,7 @@ public final class SourceTable {
         }
     }
 
-    synchronized Set<IpAddress> addresses() {
+    public synchronized Set<IpAddress> addresses() {
         return Set.copyOf(numbers.keySet());
     }
 }

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,28 +27,50 @@ public final class VipFile {
     private static final Logger LOG = LoggerFactory.getLogger(VipFile.class);
     private static final Duration INTERVAL = Duration.ofMillis(500);
 
-    private VipFile() {}
+    private final LineFile file;
+    private final Supplier<Snapshot> snapshots;
+    private final Supplier<Set<String>> nodes;
+    private final RetainedAddresses retained;
 
-    /** @param nodes supplies the fixed addresses of the cluster's nodes, which keepalived must never move */
-    public static void start(
-            Scheduler scheduler, Path pinPath, Supplier<Snapshot> snapshots, Supplier<Set<String>> nodes) {
-        LineFile file = RuntimeFile.VIPS.of(pinPath);
-        Runnable update = () -> file.update(lines(snapshots.get(), nodes), "new VIPs do not reach keepalived");
+    /**
+     * @param nodes supplies the fixed addresses of the cluster's nodes, which keepalived must never move
+     * @param usedAsSource selects the addresses that connections use as their NAT source
+     */
+    public VipFile(
+            Path pinPath,
+            Supplier<Snapshot> snapshots,
+            Supplier<Set<String>> nodes,
+            UnaryOperator<Set<IpAddress>> usedAsSource) {
+        this.file = RuntimeFile.VIPS.of(pinPath);
+        this.snapshots = snapshots;
+        this.nodes = nodes;
+        List<IpAddress> beforeStart = file.lines().stream()
+                .flatMap(line -> IpAddress.tryParse(line.split("/", 2)[0]).stream())
+                .toList();
+        this.retained = new RetainedAddresses(beforeStart, usedAsSource);
+    }
+
+    public void start(Scheduler scheduler) {
+        Runnable update = () -> file.update(lines(), "new VIPs do not reach keepalived");
         try {
             update.run();
         } catch (RuntimeException e) {
             LOG.debug("cannot list the VIPs yet; the scheduler retries", e);
         }
         scheduler.every("vips", INTERVAL, update);
+        // A separate task scans the flow table, so that a long scan does not delay a new VIP.
+        scheduler.every("old-sources", INTERVAL, () -> retained.releaseUnused(System.nanoTime()));
     }
 
-    private static List<String> lines(Snapshot snapshot, Supplier<Set<String>> nodes) {
-        Desired desired = snapshot.desired().orElse(null);
+    private List<String> lines() {
+        Desired desired = snapshots.get().desired().orElse(null);
         if (desired == null || desired.settings().control().vrrpNotifyFifo().isEmpty()) {
             return List.of();
         }
         HostAddresses host = HostAddresses.read();
-        return floatingIps(desired, nodes.get())
+        Set<String> nodeAddresses = nodes.get();
+        return retained.update(floatingIps(desired, nodeAddresses).toList()).stream()
+                .filter(address -> !nodeAddresses.contains(address.toString()))
                 .flatMap(address -> host.linkOf(address).stream().map(link -> Cidr.of(address) + " " + link))
                 .toList();
     }
