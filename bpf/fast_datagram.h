@@ -7,7 +7,7 @@
 #ifndef WEIR_FAST_DATAGRAM_H
 #define WEIR_FAST_DATAGRAM_H
 
-#include "fast_syn.h"
+#include "fast_new_flow.h"
 
 /*
  * How often the slow path handles a datagram of each :per-datagram flow. The slow path has two jobs:
@@ -145,7 +145,7 @@ static __always_inline int send_datagram(hook_context *context, const struct pac
 	/* Advance the round robin. Not atomic: at worst, two CPUs pick the same target. */
 	++*turn;
 	if (inserted == FIRST_NEEDS_PORT)
-		return continue_with_port_search(scratch, service);
+		return continue_in_slow_path(scratch, service, FAST_TAKE_PORT);
 	return send_to_target(context, packet, entry, counters);
 }
 
@@ -157,14 +157,14 @@ __noinline int forward_datagram(hook_context *context, __u32 family)
 	const struct service *service;
 	struct packet *packet;
 
-	if (!scratch)
+	if (!scratch || has_rate_limits(settings) || strips_vlan_tags(context->ingress_ifindex))
 		return FAST_FLOW;
 	packet = &scratch->packet;
-	if (family == FAMILY_V4 ? !read_opening_packet(context, packet, FAMILY_V4, DIRECTION_FORWARD, settings) :
-				  !read_opening_packet(context, packet, FAMILY_V6, DIRECTION_FORWARD, settings))
+	if (family == FAMILY_V4 ? !read_opening_packet(context, packet, FAMILY_V4, DIRECTION_FORWARD) :
+				  !read_opening_packet(context, packet, FAMILY_V6, DIRECTION_FORWARD))
 		return FAST_FLOW;
 	service = listener_find(packet);
-	if (!service || !(service->flags & SERVICE_PER_DATAGRAM) || !mode_has_fast_syn(service))
+	if (!service || !(service->flags & SERVICE_PER_DATAGRAM) || !mode_allows_fast_path(service))
 		return FAST_FLOW;
 	if ((service->flags & SERVICE_MAY_DENY && is_denied(packet, (struct service *)service)) ||
 	    bypasses_listener(context, packet, service))

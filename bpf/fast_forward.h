@@ -22,6 +22,7 @@ enum fast_result {
 	 * would be safe, but BPF has too few registers to hold one.)
 	 */
 	FAST_FLOW_GONE = -5,
+	FAST_REFUSE = -6, /* the slow path must report and refuse a new flow, because of scratch->reason */
 };
 
 /* Whether the packet can use its cached next hop. For a reply, copies the hop to *to_client. */
@@ -33,8 +34,9 @@ static __always_inline bool has_cached_hop(union hop_words *to_client, const str
 
 	if (direction == DIRECTION_REPLY)
 		return client_hop_read(to_client, flow, found->word, settings, now);
-	/* Once a second, let the slow path check whether a UDP flow's target is still usable. */
-	if (flow->protocol == IPPROTO_UDP && now - flow->target_checked >= settings->hz)
+	/* Once a second, let the slow path check whether an established UDP flow's target is still usable. */
+	if (flow->protocol == IPPROTO_UDP && now - flow->target_checked >= settings->hz &&
+	    state_of(found->word) != FLOW_UDP_NEW)
 		return false;
 	return target_hop_is_fresh(counters, settings, now);
 }

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The XDP fast path for the SYN-ACK and the final ACK of a TCP handshake. For the SYN, see fast_syn.h. */
+/*
+ * The XDP fast path for the SYN-ACK and the final ACK of a TCP handshake, and for the first reply of a UDP flow. For a
+ * flow's first packet, see fast_new_flow.h.
+ */
 #ifndef WEIR_FAST_HANDSHAKE_H
 #define WEIR_FAST_HANDSHAKE_H
 
-#include "fast_syn.h"
+#include "fast_new_flow.h"
 
 /*
  * Detects whether a flow record changed while it was read without a lock, like a seqlock. Before the read, the reader
@@ -63,9 +66,9 @@ static __always_inline bool is_sole_record(const struct unlocked_read *read, __u
  */
 static __always_inline const void *read_matching_packet(const struct unlocked_read *read, hook_context *context,
 							struct packet *packet, enum family family,
-							enum direction direction, const struct settings *settings)
+							enum direction direction)
 {
-	const void *frame = read_opening_packet(context, packet, family, direction, settings);
+	const void *frame = read_opening_packet(context, packet, family, direction);
 	struct found_flow found;
 
 	if (!frame)
@@ -103,8 +106,17 @@ static __always_inline bool find_hop_to_client(struct hop *hop, hook_context *co
 	return !must_defer_to_tc(packet, hop);
 }
 
-/* Records the target's SYN-ACK in the flow. Returns false, and changes nothing, if the packet needs the slow path. */
-__noinline bool accept_syn_ack(hook_context *context, __u32 id, __u64 word, __u32 family)
+/* Returns "word", a flow record's first 8 bytes, with the state that follows the target's SYN-ACK or first datagram. */
+static __always_inline __u64 word_after_first_reply(__u64 word)
+{
+	return state_of(word) == FLOW_SYN_SENT ? flow_next(word, ON_SYN_ACK, 0) : flow_next(word, ON_UDP_REPLY, 0);
+}
+
+/*
+ * Records the target's SYN-ACK or first datagram in the flow. Returns false, and changes nothing, if the packet needs
+ * the slow path.
+ */
+__noinline bool accept_first_reply(hook_context *context, __u32 id, __u64 word, __u32 family)
 {
 	const struct settings *settings = settings_find();
 	const struct target_counters *counters;
@@ -115,15 +127,18 @@ __noinline bool accept_syn_ack(hook_context *context, __u32 id, __u64 word, __u3
 	struct flow update;
 	bool is_written;
 
-	if (state_of(word) != FLOW_SYN_SENT || !begin_read(&read, id, word, settings))
+	if (strips_vlan_tags(context->ingress_ifindex) || !begin_read(&read, id, word, settings))
+		return false;
+	/* A UDP reply that comes after a second establishes its flow, which only the slow path can do. */
+	if (state_of(word) != FLOW_SYN_SENT && (state_of(word) != FLOW_UDP_NEW || is_a_second_old(read.flow, settings)))
 		return false;
 	/*
-	 * Guard against a forged SYN-ACK: it must arrive on the interface that leads to the target. If the cached route
+	 * Guard against a forged reply: it must arrive on the interface that leads to the target. If the cached route
 	 * is stale or uses another interface, let the slow path decide.
 	 */
 	counters = counters_of(read.flow->target);
 	if (!counters || !hop_is_current(&counters->hop, settings) ||
-	    counters->hop.interface != context->ingress_ifindex)
+	    counters->hop.interface != bond_of(context->ingress_ifindex))
 		return false;
 	/*
 	 * A client can use one source port for several VIPs, and a plain NAT reply does not contain the VIP. If several
@@ -131,8 +146,8 @@ __noinline bool accept_syn_ack(hook_context *context, __u32 id, __u64 word, __u3
 	 */
 	if (!mode_translates_source(read.flow) && !is_sole_record(&read, id))
 		return false;
-	if (family == FAMILY_V4 ? !read_matching_packet(&read, context, &packet, FAMILY_V4, DIRECTION_REPLY, settings) :
-				  !read_matching_packet(&read, context, &packet, FAMILY_V6, DIRECTION_REPLY, settings))
+	if (family == FAMILY_V4 ? !read_matching_packet(&read, context, &packet, FAMILY_V4, DIRECTION_REPLY) :
+				  !read_matching_packet(&read, context, &packet, FAMILY_V6, DIRECTION_REPLY))
 		return false;
 	tcp = tcp_header(context, &packet);
 	if (!tcp || !find_hop_to_client(&hop.hop, context, &packet, read.flow, settings))
@@ -144,12 +159,13 @@ __noinline bool accept_syn_ack(hook_context *context, __u32 id, __u64 word, __u3
 	bpf_spin_lock(&read.bucket->lock);
 	is_written = is_unchanged(&read);
 	if (is_written) {
-		read.flow->acknowledgment = bpf_ntohl(tcp->seq) + 1;
+		if (state_of(word) == FLOW_SYN_SENT)
+			read.flow->acknowledgment = bpf_ntohl(tcp->seq) + 1;
 		read.flow->client_hop = update.client_hop;
 		read.flow->hop_checked = update.hop_checked;
 		read.flow->handshake = read.flow->syn_time ? update.handshake : 0;
 		read.flow->seen = update.seen;
-		record_set_state(read.bucket, way_of(id), flow_next(word, ON_SYN_ACK, 0));
+		record_set_state(read.bucket, way_of(id), word_after_first_reply(word));
 	}
 	bpf_spin_unlock(&read.bucket->lock);
 	return is_written;
@@ -164,6 +180,22 @@ static __always_inline bool has_capacity_for(const struct flow *flow, const stru
 	       !is_target_full(flow->target, settings);
 }
 
+/* Applies a rate limit that counts handshakes. Returns false, and takes no token, if the slow path must decide. */
+__noinline bool take_handshake_token(__u32 id)
+{
+	const struct settings *settings = settings_find();
+	const struct flow_bucket *bucket = bucket_of(id);
+	struct scratch *scratch = scratch_find();
+
+	/* With two such limits, the first could take a token before the second refuses the handshake. */
+	if (!scratch || !bucket ||
+	    (settings->flags & SETTINGS_PROVEN_SOURCES && settings->flags & SETTINGS_PROVEN_TARGETS))
+		return false;
+	scratch->entry.addresses = (struct flow_addresses){ .client = { bucket->flows[way_of(id)].client } };
+	entry_load(&scratch->entry, bucket, way_of(id));
+	return !limit_check_handshake(&scratch->entry, false);
+}
+
 /* Returns "word", a flow record's first 8 bytes, with its state advanced to FLOW_ESTABLISHED. */
 static __always_inline __u64 word_after_handshake(__u64 word)
 {
@@ -173,10 +205,10 @@ static __always_inline __u64 word_after_handshake(__u64 word)
 
 /* Whether this packet is the handshake's final ACK and can be forwarded in XDP. "family" must be a constant. */
 static __always_inline bool is_final_ack(const struct unlocked_read *read, hook_context *context, enum family family,
-					 const struct hop *hop, const struct settings *settings)
+					 const struct hop *hop)
 {
 	struct packet packet;
-	const void *frame = read_matching_packet(read, context, &packet, family, DIRECTION_FORWARD, settings);
+	const void *frame = read_matching_packet(read, context, &packet, family, DIRECTION_FORWARD);
 
 	if (!frame || !mode_completes_handshake(context, &packet, read->flow) || must_defer_to_tc(&packet, hop) ||
 	    !fits_with_tunnel(&packet, read->flow, hop))
@@ -187,7 +219,7 @@ static __always_inline bool is_final_ack(const struct unlocked_read *read, hook_
 	return !is_for_own_server_inline(context, &packet);
 }
 
-/* Marks a flow as established. Returns false, and changes nothing, if the client's packet needs the slow path. */
+/* Marks a flow as established. Returns false, and leaves the flow unchanged, if the packet needs the slow path. */
 __noinline bool accept_final_ack(hook_context *context, __u32 id, __u64 word, __u32 family)
 {
 	const struct settings *settings = settings_find();
@@ -196,13 +228,15 @@ __noinline bool accept_final_ack(hook_context *context, __u32 id, __u64 word, __
 	const __u32 now = jiffies();
 	struct flow copy;
 
-	if (!begin_read(&read, id, word, settings))
+	if (strips_vlan_tags(context->ingress_ifindex) || !begin_read(&read, id, word, settings))
 		return false;
 	counters = counters_of(read.flow->target);
 	if (!counters || !target_hop_is_fresh(counters, settings, now) ||
-	    !(family == FAMILY_V4 ? is_final_ack(&read, context, FAMILY_V4, &counters->hop, settings) :
-				    is_final_ack(&read, context, FAMILY_V6, &counters->hop, settings)) ||
+	    !(family == FAMILY_V4 ? is_final_ack(&read, context, FAMILY_V4, &counters->hop) :
+				    is_final_ack(&read, context, FAMILY_V6, &counters->hop)) ||
 	    !has_capacity_for(read.flow, settings) || !is_sole_record(&read, id))
+		return false;
+	if (settings->flags & (SETTINGS_PROVEN_SOURCES | SETTINGS_PROVEN_TARGETS) && !take_handshake_token(id))
 		return false;
 	bpf_spin_lock(&read.bucket->lock);
 	if (!is_unchanged(&read)) {

@@ -13,6 +13,7 @@ enum first_insert {
 	FIRST_INSERTED = 0,
 	FIRST_NEEDS_PORT = NO_SLOT, /* the NAT source port is taken; try another */
 	FIRST_REFUSED = -2, /* not inserted: the bucket is full, or this client port may already have a flow */
+	FIRST_RATE_LIMITED = -3, /* not inserted; scratch->reason names the limit */
 };
 
 /* Prefetches the bucket that the entry's key hashes to. */
@@ -89,14 +90,15 @@ static __always_inline enum first_insert insert_first(struct flow_entry *entry, 
 }
 
 /*
- * Hands a new flow over to the slow path, which finds a free NAT source port and inserts the flow. The packet and the
- * flow must already be in *scratch.
+ * Hands a new flow over to the slow path, and returns "result", which says where the slow path continues. The packet
+ * and the flow must already be in *scratch.
  */
-static __always_inline int continue_with_port_search(struct scratch *scratch, const struct service *service)
+static __always_inline int continue_in_slow_path(struct scratch *scratch, const struct service *service,
+						 enum fast_result result)
 {
 	scratch->service = *service;
 	scratch->id = NO_FLOW;
-	return FAST_TAKE_PORT;
+	return result;
 }
 
 #endif

@@ -104,7 +104,7 @@ static __always_inline bool find_by_client(struct found_flow *found, struct pack
 		return false;
 	reread(packet, frame);
 	if (direction == DIRECTION_REPLY && unlikely(packet->tcp_flags & TCP_SYN))
-		bucket_prefetch(bucket, hashed.home.way, packet->family); /* accept_syn_ack() will use the bucket */
+		bucket_prefetch(bucket, hashed.home.way, packet->family); /* accept_first_reply() will use the bucket */
 	if (unlikely(may_cross_to_ipv6(packet, direction, settings))) {
 		key = short_key_of(packet, frame, direction);
 		if (flow_find_fast(found, bucket, &hashed.home, &key, direction, FAMILY_V6))
@@ -156,7 +156,7 @@ static __always_inline bool find_by_port(struct found_flow *found, struct packet
 	flow = &bucket->flows[way_of(found->id)];
 	reread(packet, frame);
 	if (unlikely(packet->tcp_flags & TCP_SYN))
-		bucket_prefetch(bucket, found->id, packet->family); /* accept_syn_ack() will use the bucket */
+		bucket_prefetch(bucket, found->id, packet->family); /* accept_first_reply() will use the bucket */
 	if (packet->family == FAMILY_V6)
 		(void)READ_ONCE(flow[1].client); /* loads the record's second cache line in parallel */
 	found->word = flow_word(flow);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The XDP fast path for TCP handshakes and established flows. It gives the same result as the slow path,
+ * The XDP fast path for new and established flows. It gives the same result as the slow path,
  * balance(). A packet takes three steps:
  *
- * 1. fast_lookup.h finds the packet's flow. For a SYN, fast_syn.h creates the flow instead.
- * 2. For the SYN-ACK and the ACK of a handshake, fast_handshake.h updates the flow's state.
+ * 1. fast_lookup.h finds the packet's flow. For a first packet, fast_new_flow.h creates the flow instead.
+ * 2. For the target's first reply and the ACK of a handshake, fast_handshake.h updates the flow's state.
  * 3. fast_forward.h rewrites and sends the packet.
  *
  * Any step can give up, and leave the rest of the work to the slow path. This is safe even if the
@@ -105,11 +105,11 @@ static __always_inline int forward_request(hook_context *context, struct packet 
 	} else {
 		if (!is_for_xdp(context, packet, frame, may_be_partial, settings))
 			return XDP_PASS;
-		result = is_syn(packet) ? open_flow_for_syn(context, packet->family) : SLOW_PATH;
+		result = is_syn(packet) || is_udp(packet) ? create_flow(context, packet->family) : SLOW_PATH;
 		if (result < 0)
 			return result;
 		if (!find_by_id(&found, result, packet, frame, DIRECTION_FORWARD) ||
-		    state_of(found.word) != FLOW_SYN_SENT)
+		    !is_in(STATE(FLOW_SYN_SENT) | STATE(FLOW_UDP_NEW), state_of(found.word)))
 			return SLOW_PATH;
 	}
 	return forward_found(context, packet, frame, &found, DIRECTION_FORWARD, settings);
@@ -141,9 +141,12 @@ static __always_inline int forward_reply(hook_context *context, struct packet *p
 	if (!is_for_xdp(context, packet, frame, may_be_partial, settings))
 		return XDP_PASS;
 	reread(packet, frame);
-	if (unlikely(packet->tcp_flags & TCP_SYN) ? !accept_syn_ack(context, found.id, found.word, packet->family) :
-						    unlikely(!is_established_without_flags(found.word)))
-		return SLOW_PATH;
+	if (unlikely(packet->tcp_flags & TCP_SYN) || unlikely(!is_established_without_flags(found.word))) {
+		const bool is_first_reply = packet->tcp_flags & TCP_SYN || state_of(found.word) == FLOW_UDP_NEW;
+
+		if (!is_first_reply || !accept_first_reply(context, found.id, found.word, packet->family))
+			return SLOW_PATH;
+	}
 	return forward_found(context, packet, frame, &found, DIRECTION_REPLY, settings);
 }
 

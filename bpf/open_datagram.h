@@ -103,8 +103,7 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 		return STEP_TRANSLATE;
 
 	/* For the rate limits, each datagram is a new connection. */
-	if (settings->flags & (SETTINGS_LIMIT_SOURCES | SETTINGS_LIMIT_TARGETS) &&
-	    !(scratch->packet.flags & PACKET_LATER_FRAGMENT))
+	if (has_rate_limits(settings) && !(scratch->packet.flags & PACKET_LATER_FRAGMENT))
 		reason = limit_check_new(entry, false);
 	if (reason)
 		return refuse(scratch, reason);

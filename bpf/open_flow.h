@@ -176,8 +176,8 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 /* Rate-limits new connections. A retransmission or a mid-stream packet does not count as new. */
 static __always_inline enum reason check_limits(struct flow_entry *entry, const struct settings *settings)
 {
-	if (!(settings->flags & (SETTINGS_LIMIT_SOURCES | SETTINGS_LIMIT_TARGETS)) ||
-	    is_in(PICKED_UP, entry->flow.state) || flow_find(entry, DIRECTION_FORWARD, HALF_OPEN) >= 0)
+	if (!has_rate_limits(settings) || is_in(PICKED_UP, entry->flow.state) ||
+	    flow_find(entry, DIRECTION_FORWARD, HALF_OPEN) >= 0)
 		return REASON_NONE;
 	return limit_check_new(entry, mode_proxies_handshake(&entry->flow));
 }

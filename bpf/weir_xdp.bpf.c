@@ -27,8 +27,10 @@ static __always_inline int slow_path(struct xdp_md *context, enum fast_result re
 	}
 	if (!scratch)
 		return XDP_PASS;
-	step = result == FAST_TAKE_PORT ? begin_flow(context, scratch, STEP_TAKE_PORT) :
-					  hook_parse(context, scratch, false);
+	if (result == FAST_TAKE_PORT || result == FAST_REFUSE)
+		step = begin_flow(context, scratch, result == FAST_REFUSE ? STEP_REFUSE : STEP_TAKE_PORT);
+	else
+		step = hook_parse(context, scratch, false);
 	return balance_from(context, scratch, step, false);
 }
 

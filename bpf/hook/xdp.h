@@ -29,9 +29,14 @@ static __always_inline bool hook_is_egress(const struct packet *packet)
 	return false;
 }
 
+static __always_inline bool strips_vlan_tags(__u32 interface)
+{
+	return is_special_interface(interface) && interface_has(interface, LINK_UNTAGS);
+}
+
 static __always_inline bool hook_may_miss_vlan(const struct packet *packet)
 {
-	return is_special_interface(packet->interface) && interface_has(packet->interface, LINK_UNTAGS);
+	return strips_vlan_tags(packet->interface);
 }
 
 static __always_inline bool must_defer_to_tc(const struct packet *packet, const struct hop *hop)

@@ -26,13 +26,14 @@ static __always_inline bool mode_is_plain_listener(const struct service *service
 				   SERVICE_PROXY_V2));
 }
 
-/* Whether the fast path can handle this listener's SYNs. It supports only the flags listed here. */
-static __always_inline bool mode_has_fast_syn(const struct service *service)
+/* Whether the fast path can create this listener's flows. It supports only the flags listed here. */
+static __always_inline bool mode_allows_fast_path(const struct service *service)
 {
-	return !(service->flags & ~(SERVICE_ROUTES | SERVICE_PERSISTENT | SERVICE_HAS_VIP | SERVICE_SAME_PORT |
-				    SERVICE_REJECT | SERVICE_REJECT_UNNAMED | SERVICE_FULL_NAT | SERVICE_DSR |
-				    SERVICE_TUNNEL | SERVICE_LOCAL | SERVICE_ROUND_ROBIN | SERVICE_LEAST |
-				    SERVICE_STORED | SERVICE_ACCESS | SERVICE_PER_DATAGRAM | SERVICE_LOCAL_CLIENTS));
+	return !(service->flags &
+		 ~(SERVICE_ROUTES | SERVICE_PERSISTENT | SERVICE_HAS_VIP | SERVICE_SAME_PORT | SERVICE_REJECT |
+		   SERVICE_REJECT_UNNAMED | SERVICE_FULL_NAT | SERVICE_DSR | SERVICE_TUNNEL | SERVICE_LOCAL |
+		   SERVICE_ROUND_ROBIN | SERVICE_LEAST | SERVICE_STORED | SERVICE_ACCESS | SERVICE_PER_DATAGRAM |
+		   SERVICE_LOCAL_CLIENTS | SERVICE_HAIRPIN));
 }
 
 /*
@@ -69,7 +70,7 @@ static __always_inline void mode_begin(hook_context *context, const struct packe
 /*
  * Sets up full NAT or DSR for a new flow, and returns true on success.
  *
- * Call this only if mode_has_fast_syn() is true and the target is on another host.
+ * Call this only if mode_allows_fast_path() is true and the target is on another host.
  */
 static __always_inline bool mode_choose_fast(hook_context *context, const struct packet *packet,
 					     struct flow_entry *entry, const struct service *service,
@@ -79,7 +80,8 @@ static __always_inline bool mode_choose_fast(hook_context *context, const struct
 		return !full_nat_begin(entry, service, target, false);
 	if (service->flags & SERVICE_DSR)
 		dsr_begin(&entry->flow, service, target, tcp_header(context, packet));
-	return true;
+	/* Leave a client that needs hairpin NAT to the slow path. */
+	return !(service->flags & SERVICE_HAIRPIN) || !is_in_network_of(target, entry->addresses.client);
 }
 
 /*

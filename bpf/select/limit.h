@@ -25,6 +25,11 @@ enum limit_action {
 	LIMIT_PEEK, /* only checks that a token is left */
 };
 
+static __always_inline bool has_rate_limits(const struct settings *settings)
+{
+	return settings->flags & (SETTINGS_LIMIT_SOURCES | SETTINGS_LIMIT_TARGETS);
+}
+
 /*
  * Takes a token from a bucket. Returns false if the bucket is empty.
  *

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.bench;
 
+import io.weir.bench.DrivenNode.Option;
 import io.weir.linux.NetworkNamespace;
 import io.weir.model.Mode;
 import io.weir.model.Plural;
@@ -63,25 +64,38 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         for (Mode mode : Mode.values()) {
-            Map<String, List<Sample>> results = new LinkedHashMap<>();
-            for (int start = 0; start < effort.rounds(); start++) {
-                startAndMeasure(mode, start % 2 == 0, results);
-            }
-            results.forEach((name, samples) -> rows.accept(row(name, samples)));
+            compare(mode, Option.NONE, effort, rows);
         }
+        compare(Mode.FULL_NAT, Option.RATE_LIMIT, effort, rows);
     }
 
-    private void startAndMeasure(Mode mode, boolean currentFirst, Map<String, List<Sample>> results) throws Exception {
+    private void compare(Mode mode, Option option, Effort effort, Consumer<Row> rows) throws Exception {
+        Map<String, List<Sample>> results = new LinkedHashMap<>();
+        for (int start = 0; start < effort.rounds(); start++) {
+            startAndMeasure(mode, option, start % 2 == 0, results);
+        }
+        results.forEach((name, samples) -> rows.accept(row(name, samples)));
+    }
+
+    private void startAndMeasure(Mode mode, Option option, boolean currentFirst, Map<String, List<Sample>> results)
+            throws Exception {
         try (Driver driver = new Driver();
-                DrivenNode first = new DrivenNode(currentFirst ? current : baseline, mode, driver, 1);
-                DrivenNode second = new DrivenNode(currentFirst ? baseline : current, mode, driver, 2)) {
+                DrivenNode first = new DrivenNode(currentFirst ? current : baseline, mode, option, driver, 1);
+                DrivenNode second = new DrivenNode(currentFirst ? baseline : current, mode, option, driver, 2)) {
             NodePair pair = currentFirst ? new NodePair(first, second, results) : new NodePair(second, first, results);
             // Measure on a new thread, and pin only that thread to a CPU. The calling thread must stay unpinned,
             // because the nodes that it starts later would inherit its CPU affinity.
             NetworkNamespace.run(Path.of("/proc/self/ns/net"), () -> {
                 Core.of(Runtime.getRuntime().availableProcessors() - 1).pin();
-                measure(pair, driver, mode, Addresses.V4);
-                measure(pair, driver, mode, Addresses.V6);
+                for (Addresses addresses : List.of(Addresses.V4, Addresses.V6)) {
+                    String name =
+                            mode.name().toLowerCase(Locale.ROOT).replace('_', '-') + ", v" + addresses.family() + ", ";
+                    if (option == Option.NONE) {
+                        compareEstablishedFlows(name, pair, mode, addresses);
+                    }
+                    driver.resumeAfter(FLOWS);
+                    compareNewFlows(name + (option == Option.RATE_LIMIT ? "rate limit, " : ""), pair, mode, addresses);
+                }
                 return true;
             });
         }
@@ -103,8 +117,8 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
                         Locale.ROOT, "ratio %.2f, %.2f to %.2f", ratios.median(), interval.min(), interval.max()));
     }
 
-    private static void measure(NodePair pair, Driver driver, Mode mode, Addresses addresses) throws Exception {
-        String name = mode.name().toLowerCase(Locale.ROOT).replace('_', '-') + ", v" + addresses.family() + ", ";
+    private static void compareEstablishedFlows(String name, NodePair pair, Mode mode, Addresses addresses)
+            throws Exception {
         Map<DrivenNode, Driver.Step> replies = Map.of(
                 pair.currentNode,
                 pair.currentNode.establish(addresses, FLOWS),
@@ -142,7 +156,9 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
                 name + "UDP to the target, " + Plural.of(UDP_FLOWS, "flow"),
                 node -> measureForwarding(
                         node, addresses, List.of(node.fromClient(datagram)), Driver.FlowOrder.RANDOM, UDP_FLOWS));
-        driver.resumeAfter(FLOWS);
+    }
+
+    private static void compareNewFlows(String name, NodePair pair, Mode mode, Addresses addresses) throws Exception {
         Frame syn = Frame.toVip(addresses, Frame.SYN, 1, 0);
         if (mode != Mode.DSR) {
             pair.compare(
@@ -150,6 +166,8 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
                     node -> measureNewFlows(node, addresses, node.handshake(addresses)));
         }
         pair.compare(name + "SYN", node -> measureNewFlows(node, addresses, List.of(node.fromClient(syn))));
+        pair.compare(
+                name + "a packet of a UDP query", node -> measureNewFlows(node, addresses, node.udpQuery(addresses)));
     }
 
     private static double measureForwarding(

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -29,6 +30,19 @@ final class DrivenNode implements AutoCloseable {
     private static final int SOURCE_ADDRESSES = 16;
     private static final int ETHERNET_BYTES = 14;
     private static final int TC_REDIRECT = 7;
+    private static final String RATE_LIMIT =
+            " :rate-limits {:per-source {:requests-per-sec 1000000 :burst 1000000 :count :handshakes}}";
+
+    /** A UDP flow without replies becomes established with the first request after one second. */
+    private static final Duration UNANSWERED_UDP_DELAY = Duration.ofMillis(1050);
+
+    enum Option {
+        NONE,
+        /** The node sends a PROXY v2 header, and serves only TCP. */
+        PROXY_HEADER,
+        /** The node has a rate limit for each client, which is too high to refuse a connection. */
+        RATE_LIMIT
+    }
 
     private final Mode mode;
     private final boolean sendsProxyHeader;
@@ -47,13 +61,12 @@ final class DrivenNode implements AutoCloseable {
      * node needs a different slot.
      */
     DrivenNode(Checkout checkout, Mode mode, Driver driver, int slot) throws Exception {
-        this(checkout, mode, false, driver, slot);
+        this(checkout, mode, Option.NONE, driver, slot);
     }
 
-    /** Starts a node. If {@code sendsProxyHeader} is true, the node sends a PROXY v2 header and serves only TCP. */
-    DrivenNode(Checkout checkout, Mode mode, boolean sendsProxyHeader, Driver driver, int slot) throws Exception {
+    DrivenNode(Checkout checkout, Mode mode, Option option, Driver driver, int slot) throws Exception {
         this.mode = mode;
-        this.sendsProxyHeader = sendsProxyHeader;
+        this.sendsProxyHeader = option == Option.PROXY_HEADER;
         this.slot = slot;
         this.driver = driver;
         this.router = new Router("driven" + slot);
@@ -70,7 +83,8 @@ final class DrivenNode implements AutoCloseable {
                 router.path(Router.BALANCER),
                 "driven" + slot,
                 "[" + proxyConfig(Addresses.V4) + proxyConfig(Addresses.V6) + "]",
-                ":xdp-mode :native :connection-timeout-sec 86400 :max-connections " + CONNECTIONS);
+                ":xdp-mode :native :connection-timeout-sec 86400 :max-connections " + CONNECTIONS
+                        + (option == Option.RATE_LIMIT ? RATE_LIMIT : ""));
         this.program = router.callIn(
                 Router.BALANCER,
                 () -> BpfProgram.ofId(Xdp.query(clientIfindex).orElseThrow().programId()));
@@ -152,13 +166,27 @@ final class DrivenNode implements AutoCloseable {
     List<Driver.Step> handshake(Addresses addresses) {
         Driver.Step syn = fromClient(Frame.toVip(addresses, Frame.SYN, 1, 0));
         Driver.Step ack = fromClient(Frame.toVip(addresses, Frame.ACK, 2, 1001));
+        Driver.Step synAck = fromTarget(Frame.fromTarget(translated(addresses), Frame.SYN | Frame.ACK, 1000, 2));
+        return List.of(syn.with(Driver.NatSourceAction.RECORD), synAck.with(Driver.NatSourceAction.REPLY), ack);
+    }
+
+    /** Returns the packets of a UDP query and its reply, for {@link #measure}. With DSR, the reply bypasses Weir. */
+    List<Driver.Step> udpQuery(Addresses addresses) {
+        Driver.Step query = fromClient(Frame.udp(addresses, true, addresses.vip(), Addresses.VIP_PORT, Frame.BYTES));
+        Driver.Step reply = fromTarget(
+                Frame.udp(translated(addresses), false, addresses.target(), Addresses.TARGET_PORT, Frame.BYTES));
+        return mode == Mode.DSR
+                ? List.of(query)
+                : List.of(query.with(Driver.NatSourceAction.RECORD), reply.with(Driver.NatSourceAction.REPLY));
+    }
+
+    /** Returns the addresses that the target sees. */
+    private Addresses translated(Addresses addresses) {
         // In full NAT, this address is a placeholder. The packet generator fills in the address that Weir picks.
         byte[] source = mode == Mode.FULL_NAT
                 ? Addresses.bytes(sources(addresses).findFirst().orElseThrow())
                 : addresses.client();
-        Addresses translated = new Addresses(addresses.family(), source, addresses.vip(), addresses.target());
-        Driver.Step synAck = fromTarget(Frame.fromTarget(translated, Frame.SYN | Frame.ACK, 1000, 2));
-        return List.of(syn.with(Driver.NatSourceAction.RECORD), synAck.with(Driver.NatSourceAction.REPLY), ack);
+        return new Addresses(addresses.family(), source, addresses.vip(), addresses.target());
     }
 
     /**
@@ -223,7 +251,7 @@ final class DrivenNode implements AutoCloseable {
 
     /**
      * Establishes UDP flows 0 to {@code flows - 1}. Weir treats a UDP flow as established after a request, a reply and
-     * a second request. With DSR, replies bypass Weir, so only the two requests are sent.
+     * a second request. With DSR, replies bypass Weir, so the two requests are sent a second apart.
      */
     void establishUdp(Addresses addresses, Frame datagram, int flows) throws Exception {
         Frame reply = Frame.udp(addresses, false, addresses.target(), Addresses.TARGET_PORT, Frame.BYTES);
@@ -233,6 +261,11 @@ final class DrivenNode implements AutoCloseable {
                 if (mode != Mode.DSR) {
                     send(replyTo(forwarded, reply, addresses), serverIfindex);
                 }
+            }
+            if (mode == Mode.DSR) {
+                Thread.sleep(UNANSWERED_UDP_DELAY);
+            }
+            for (int flow = 0; flow < flows; flow++) {
                 send(frameForFlow(datagram, addresses, flow), clientIfindex);
             }
             return true;

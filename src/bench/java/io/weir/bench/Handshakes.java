@@ -43,7 +43,8 @@ final class Handshakes implements Part {
         try (Driver driver = new Driver();
                 DrivenNode nat = new DrivenNode(Checkout.WORKING_TREE, Mode.NAT, driver, 1);
                 DrivenNode full = new DrivenNode(Checkout.WORKING_TREE, Mode.FULL_NAT, driver, 2);
-                DrivenNode withHeader = new DrivenNode(Checkout.WORKING_TREE, Mode.FULL_NAT, true, driver, 3)) {
+                DrivenNode withHeader = new DrivenNode(
+                        Checkout.WORKING_TREE, Mode.FULL_NAT, DrivenNode.Option.PROXY_HEADER, driver, 3)) {
             List<Addresses> families = List.of(Addresses.V4, Addresses.V6);
             int singleFlows = rounds * SINGLE_FLOWS;
             for (Addresses addresses : families) {

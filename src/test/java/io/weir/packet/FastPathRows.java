@@ -11,19 +11,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.Layout;
 import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
 import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.Cpus;
 import io.weir.linux.bpf.TestRun;
+import io.weir.model.ControlPlane.Rate;
+import io.weir.model.ControlPlane.RateLimits;
+import io.weir.model.HashSeed;
 import io.weir.model.IpAddress.Family;
+import io.weir.model.Settings;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.DirectReturnRows.DsrClient;
+import io.weir.stats.Reason;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -41,7 +49,11 @@ final class FastPathRows {
     private FastPathRows() {}
 
     static List<Row> all() {
-        return Stream.of(translated(), edgeCases(), DsrVariant.ALL.stream().map(FastPathRows::directReturn))
+        return Stream.of(
+                        translated(),
+                        withOptions(),
+                        edgeCases(),
+                        DsrVariant.ALL.stream().map(FastPathRows::directReturn))
                 .flatMap(rows -> rows)
                 .toList();
     }
@@ -68,6 +80,25 @@ final class FastPathRows {
                             script,
                             () -> SnatConnection.defaults(script).connect().exchangeData());
                 }),
+                row("forwards a UDP query and its reply", script -> {
+                    script.handshake(OTHER_CLIENT, VIP, TARGET);
+                    Packet query = script.udp(CLIENT, VIP);
+                    assertFast(script, () -> {
+                        script.sendRequest(query);
+                        script.sendReply(script.udp(TARGET, CLIENT));
+                    });
+                    script.fromClient(query).confirming(TARGET).sent(script.forwarded(query));
+                }),
+                row("forwards a UDP query and its reply in full NAT", script -> {
+                    script.handshake(OTHER_CLIENT, VIP, TARGET);
+                    script.setModes(FullNatRows.FULL_NAT);
+                    script.sendRequest(script.tcp(OTHER_CLIENT, VIP, ACK));
+                    SnatConnection flow = SnatConnection.defaults(script);
+                    assertFast(script, () -> {
+                        flow.sendRequest(script.udp(CLIENT, VIP));
+                        flow.sendReply(flow.reply(script.udp(TARGET, CLIENT)));
+                    });
+                }),
                 row("forwards an established UDP flow", script -> {
                     assertFastDatagrams(script, script.udp(CLIENT, VIP), script.udp(TARGET, CLIENT));
                 }),
@@ -93,6 +124,77 @@ final class FastPathRows {
                 }));
     }
 
+    private static Stream<Row> withOptions() {
+        return Stream.of(
+                row("forwards a connection with a secret hash seed", script -> {
+                    Settings.Guards guards = new Settings.Guards(false, Optional.of(new HashSeed("0123456789abcdef")));
+                    script.configure(setup -> setup.withGuards(guards));
+                    assertFastConnection(script);
+                }),
+                row("forwards a connection that needs no hairpin NAT", script -> {
+                    script.setModes(Modes.of(Flag.HAIRPIN));
+                    assertFastConnection(script);
+                }),
+                row("forwards a connection on the members of a bond", script -> {
+                    script.handshake(OTHER_CLIENT, VIP, TARGET);
+                    // Without a master in the map "links", each member stands in for its own bond.
+                    markInterfacesSpecial(script);
+                    assertFast(script, script::handshake);
+                }),
+                row("leaves new flows to TC if the NIC strips VLAN tags", script -> {
+                    script.handshake(OTHER_CLIENT, VIP, TARGET);
+                    Packet syn = script.syn(CLIENT, VIP);
+                    assertPassesIfTagsAreStripped(script, Side.CLIENTS, script.udp(CLIENT, VIP));
+                    assertPassesIfTagsAreStripped(script, Side.CLIENTS, syn);
+                    script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
+                    assertPassesIfTagsAreStripped(script, Side.SERVERS, script.synAck(TARGET, CLIENT));
+                    script.sendReply(script.synAck(TARGET, CLIENT));
+                    assertPassesIfTagsAreStripped(script, Side.CLIENTS, script.tcp(CLIENT, VIP, ACK));
+                }),
+                rateLimited(RateLimits::ofSources, Rate.Count.ATTEMPTS, Reason.SOURCE_LIMITED),
+                rateLimited(RateLimits::ofSources, Rate.Count.HANDSHAKES, Reason.SOURCE_LIMITED),
+                rateLimited(RateLimits::ofTargets, Rate.Count.ATTEMPTS, Reason.TARGET_LIMITED),
+                rateLimited(RateLimits::ofTargets, Rate.Count.HANDSHAKES, Reason.TARGET_LIMITED));
+    }
+
+    private static Row rateLimited(Function<Rate, RateLimits> limits, Rate.Count count, Reason reason) {
+        return row("counts %s, and then refuses a SYN as %s".formatted(count, reason), script -> {
+                    script.handshake(OTHER_CLIENT, VIP, TARGET);
+                    script.configure(setup -> setup.withLimits(limits.apply(new Rate(1, 1, count))));
+                    script.sendRequest(script.tcp(OTHER_CLIENT, VIP, ACK));
+                    Packet secondSyn = script.syn(CLIENT, VIP).withSource(CLIENT.address(script.family()), 5000);
+                    assertFast(script, () -> {
+                        script.handshake();
+                        script.fromClient(secondSyn).dropped(reason);
+                    });
+                })
+                .counting(reason);
+    }
+
+    private static void markInterfacesSpecial(PacketScript script) {
+        BpfMap settings = script.path().objects().map(MapShape.SETTINGS);
+        MemorySegment value = settings.get(0);
+        NodeAbi.Settings.SPECIAL_INTERFACES.set(value, 0xffff_ffffL);
+        settings.put(0, value);
+    }
+
+    private static void assertPassesIfTagsAreStripped(PacketScript script, Side side, Packet packet) {
+        shareNextHops(script.path().objects().map(MapShape.TARGET_COUNTERS));
+        markInterfacesSpecial(script);
+        toggleTagStripping(script);
+        TestRun.Result result = script.path().runProgram(Hook.XDP, side, packet.frame(), 0);
+        toggleTagStripping(script);
+        assertThat(Hook.XDP.verdict(result.action())).isEqualTo(Hook.Verdict.PASSED);
+    }
+
+    private static void toggleTagStripping(PacketScript script) {
+        BpfMap links = script.path().objects().map(MapShape.LINKS);
+        links.forEach((key, link) -> {
+            NodeAbi.Link.FLAGS.set(link, NodeAbi.Link.FLAGS.get(link) ^ NodeAbi.LINK_UNTAGS);
+            links.update(key, link);
+        });
+    }
+
     private static Stream<Row> edgeCases() {
         return Stream.of(
                 row("adds no checksum to a datagram that has none", script -> {
@@ -111,6 +213,7 @@ final class FastPathRows {
                 row("leaves invalid frames to TC at each step of a connection", script -> {
                     script.handshake(OTHER_CLIENT, VIP, TARGET);
                     Packet syn = script.syn(CLIENT, VIP);
+                    assertInvalidCopiesPass(script, Side.CLIENTS, script.udp(CLIENT, VIP));
                     assertInvalidCopiesPass(script, Side.CLIENTS, syn);
                     script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
                     assertInvalidCopiesPass(script, Side.SERVERS, script.synAck(TARGET, CLIENT));

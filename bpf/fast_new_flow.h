@@ -1,32 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Creates the flow for a SYN in the XDP fast path. Special cases, such as rate limits or SNI routes, are left to the
- * slow path.
+ * Creates the flow for a SYN or a UDP flow's first datagram in the XDP fast path. Special cases, such as SNI routes or
+ * the PROXY protocol, are left to the slow path.
  */
-#ifndef WEIR_FAST_SYN_H
-#define WEIR_FAST_SYN_H
+#ifndef WEIR_FAST_NEW_FLOW_H
+#define WEIR_FAST_NEW_FLOW_H
 
 #include "fast_insert.h"
 #include "open_flow.h"
-
-/* Whether the node's settings or the incoming interface rule out the fast path for new flows. */
-static __always_inline bool needs_slow_opening(__u32 interface, const struct settings *settings)
-{
-	return settings->flags & (SETTINGS_LIMIT_SOURCES | SETTINGS_LIMIT_TARGETS | SETTINGS_KEYED) ||
-	       is_special_in(settings, interface);
-}
 
 /*
  * Reads the headers of a packet that opens a flow or continues its handshake, and returns the frame. Returns NULL if
  * the packet needs the slow path. "family" must be a constant.
  */
 static __always_inline const void *read_opening_packet(hook_context *context, struct packet *packet, enum family family,
-						       enum direction direction, const struct settings *settings)
+						       enum direction direction)
 {
 	const void *frame = frame_of(context, family);
 
 	*packet = (struct packet){ .interface = context->ingress_ifindex };
-	if (!frame || needs_slow_opening(packet->interface, settings))
+	if (!frame)
 		return NULL;
 	read_plain_headers(packet, frame, family);
 	if (!is_in_first_buffer(context, packet, frame))
@@ -60,11 +53,11 @@ static __always_inline bool fits_with_tunnel(const struct packet *packet, const 
 	return packet->bytes + tunnel_overhead(tunnel_of(flow)) <= hop->mtu;
 }
 
-/* Fills in scratch->packet and the lookup key in scratch->entry. Returns false if the SYN needs the slow path. */
-static __always_inline bool read_syn(hook_context *context, struct scratch *scratch, enum family family,
-				     const struct settings *settings)
+/* Fills in scratch->packet and the lookup key in scratch->entry. Returns false if the packet needs the slow path. */
+static __always_inline bool read_first_packet(hook_context *context, struct scratch *scratch, enum family family,
+					      const struct settings *settings)
 {
-	const void *frame = read_opening_packet(context, &scratch->packet, family, DIRECTION_FORWARD, settings);
+	const void *frame = read_opening_packet(context, &scratch->packet, family, DIRECTION_FORWARD);
 	struct packet packet = { .family = family };
 
 	if (!frame)
@@ -75,10 +68,29 @@ static __always_inline bool read_syn(hook_context *context, struct scratch *scra
 }
 
 /*
- * Creates a flow for a SYN. Returns the flow's id, or a negative enum fast_result. SLOW_PATH means that nothing has
- * changed.
+ * Like insert_first(), but applies the rate limits first. If another CPU then wins the race to insert into the same
+ * bucket, the slow path takes a second token.
  */
-__noinline int open_flow_for_syn(hook_context *context, __u32 family)
+static __always_inline enum first_insert insert_within_limits(struct scratch *scratch, const struct settings *settings)
+{
+	__u32 inserts;
+
+	if (has_rate_limits(settings)) {
+		/* A retransmission takes no token, so first make sure that the flow is new. */
+		if (!bucket_for_new_client(&scratch->entry, &inserts))
+			return FIRST_REFUSED;
+		scratch->reason = limit_check_new(&scratch->entry, false);
+		if (scratch->reason)
+			return FIRST_RATE_LIMITED;
+	}
+	return insert_first(&scratch->entry, settings);
+}
+
+/*
+ * Creates a flow for a SYN or a datagram. Returns the flow's id, or a negative enum fast_result. SLOW_PATH means that
+ * the flow table has not changed.
+ */
+__noinline int create_flow(hook_context *context, __u32 family)
 {
 	const struct settings *settings = settings_find();
 	struct scratch *scratch = scratch_find();
@@ -90,8 +102,9 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	struct packet *packet;
 	__u32 index = 0;
 
-	if (!scratch || !(family == FAMILY_V4 ? read_syn(context, scratch, FAMILY_V4, settings) :
-						read_syn(context, scratch, FAMILY_V6, settings)))
+	if (!scratch || strips_vlan_tags(context->ingress_ifindex) ||
+	    !(family == FAMILY_V4 ? read_first_packet(context, scratch, FAMILY_V4, settings) :
+				    read_first_packet(context, scratch, FAMILY_V6, settings)))
 		return SLOW_PATH;
 	entry = &scratch->entry;
 	packet = &scratch->packet;
@@ -102,7 +115,7 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	if (!settings->port_sets)
 		prefetch_home_bucket(entry);
 	service = listener_find(packet);
-	if (!service || !mode_has_fast_syn(service))
+	if (!service || !mode_allows_fast_path(service) || service->flags & SERVICE_PER_DATAGRAM)
 		return SLOW_PATH;
 	if (settings->port_sets)
 		prefetch_for_insert(entry, service);
@@ -120,16 +133,18 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	if (!mode_choose_fast(context, packet, entry, service, target) ||
 	    !fits_with_tunnel(packet, &entry->flow, &counters->hop))
 		return SLOW_PATH;
-	inserted = insert_first(entry, settings);
+	inserted = insert_within_limits(scratch, settings);
 	if (inserted == FIRST_REFUSED)
 		return SLOW_PATH;
 	if (pool_needs_commit(service, &scratch->choice, settings))
 		pool_commit(packet, (struct service *)service, &scratch->choice, index);
-	if (service->retries)
+	if (service->retries && !is_udp(packet))
 		syn_save(context, packet, entry);
-	if (inserted == FIRST_NEEDS_PORT)
-		return continue_with_port_search(scratch, service);
-	count_handshake(counters, flow_proxy(&entry->flow), index, HANDSHAKE_STARTED);
+	if (inserted != FIRST_INSERTED)
+		return continue_in_slow_path(scratch, service,
+					     inserted == FIRST_NEEDS_PORT ? FAST_TAKE_PORT : FAST_REFUSE);
+	if (!is_udp(packet))
+		count_handshake(counters, flow_proxy(&entry->flow), index, HANDSHAKE_STARTED);
 	return entry->id;
 }
 
