@@ -2,9 +2,7 @@
 package io.weir.dataplane;
 
 import io.weir.dataplane.abi.FlowAbi;
-import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.Sizes;
-import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.host.DelayInterfaces;
 import io.weir.dataplane.host.HostRecord;
 import io.weir.dataplane.host.RoutesToTargets;
@@ -12,7 +10,6 @@ import io.weir.dataplane.host.Sysctls;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.ConfigTables;
 import io.weir.dataplane.maps.PortIndex;
-import io.weir.dataplane.maps.SourceTable;
 import io.weir.engine.image.ServiceOptions;
 import io.weir.linux.KernelException;
 import io.weir.linux.net.InterfaceAddresses;
@@ -24,14 +21,12 @@ import io.weir.model.PortRange;
 import io.weir.model.Protocol;
 import io.weir.stats.TrackedFlows;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -182,20 +177,6 @@ final class SourceNat {
             return true;
         });
         flows.end(deadFlows);
-    }
-
-    /**
-     * Selects the addresses that flows or replicas use as their source. A flow whose source is its own VIP does not
-     * count. May scan the whole flow table.
-     */
-    Set<IpAddress> usedAsSource(Set<IpAddress> addresses) {
-        if (Collections.disjoint(addresses, tables.sources().addresses())) {
-            return Set.of();
-        }
-        return FlowTable.sourceNumbers(objects.map(MapShape.FLOWS)).stream()
-                .map(SourceTable.reader(objects)::apply)
-                .filter(addresses::contains)
-                .collect(Collectors.toSet());
     }
 
     /** Call this periodically, because the kernel sends no event when ip_local_port_range changes. */

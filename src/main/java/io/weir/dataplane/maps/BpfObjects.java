@@ -1,6 +1,7 @@
 package io.weir.dataplane.maps;
 
 import io.weir.dataplane.abi.Abi;
+import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.host.KernelRequirements;
@@ -21,11 +22,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,6 +62,9 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
     /** The BPF objects whose programs are loaded on demand. Loading is slow, and a host needs only a few of them. */
     private static final Set<String> ON_DEMAND = Set.of(XDP_OBJECT, HELLO_OBJECT);
 
+    /** The maps that the kernel takes longest to allocate. Each is created on its own thread. */
+    private static final Set<String> SLOW_MAPS = Set.of(MapShape.FLOWS, MapShape.TARGET_COUNTERS);
+
     private static final Set<Integer> TEMPORARY_ERRORS = Set.of(Errno.EAGAIN, Errno.ENOMEM, Errno.EBUSY);
     private static final long FIRST_PAUSE_NANOS = 1_000_000L;
 
@@ -90,13 +96,9 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         try {
             existing.forEach((name, map) -> objects.maps.put(name, map.duplicate()));
             // Zeroing large maps takes the kernel a while. Meanwhile, the programs' threads open their objects.
-            objects.mapCreation = CompletableFuture.runAsync(
-                    () -> objects.createMaps(Abi.maps()),
-                    Thread.ofPlatform().name("weir-maps").daemon()::start);
-            // Start the ingress program last, so that awaitEgressOnTwoCpus() knows whether XDP is used.
-            objects.startupPrograms().filter(name -> !name.equals(INGRESS)).forEach(objects::preload);
-            xdpPrograms.get().forEach(objects::preload);
+            objects.mapCreation = objects.createMapsAsync();
             objects.startupPrograms().forEach(objects::preload);
+            xdpPrograms.get().forEach(objects::preload);
             await(objects.mapCreation);
             return objects;
         } catch (RuntimeException e) {
@@ -227,6 +229,16 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         };
     }
 
+    private CompletableFuture<Void> createMapsAsync() {
+        Executor newThread = Thread.ofPlatform().name("weir-maps").daemon()::start;
+        return CompletableFuture.allOf(Abi.maps().stream()
+                .collect(Collectors.groupingBy(map -> SLOW_MAPS.contains(map.name()) ? map.name() : ""))
+                .values()
+                .stream()
+                .map(group -> CompletableFuture.runAsync(() -> createMaps(group), newThread))
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
     /** Creates the missing maps. Their declarations come from the ABI object, which has no code and so opens quickly. */
     private void createMaps(List<Btf.MapDeclaration> needed) {
         List<String> missing = needed.stream()
@@ -266,23 +278,8 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
             await(mapCreation);
             shareWith(object);
             programs(objectName).forEach(program -> object.program(program).autoload(program.equals(name)));
-            if (name.equals(INGRESS) || objectName.equals(XDP_OBJECT)) {
-                awaitEgressOnTwoCpus();
-            }
             object.load();
             return object.program(name).loaded();
-        }
-    }
-
-    /**
-     * The XDP and ingress programs take about equally long to verify. With two CPUs, they finish soonest if each has a
-     * CPU to itself, so they wait for the smaller egress program.
-     */
-    private void awaitEgressOnTwoCpus() {
-        boolean usesXdp = programs(XDP_OBJECT).stream().anyMatch(programs::containsKey);
-        CompletableFuture<BpfProgram> egress = programs.get(EGRESS);
-        if (usesXdp && egress != null && Runtime.getRuntime().availableProcessors() == 2) {
-            egress.handle((_, _) -> true).join(); // program() reports a failure
         }
     }
 

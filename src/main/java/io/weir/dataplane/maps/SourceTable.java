@@ -111,7 +111,7 @@ public final class SourceTable {
         }
     }
 
-    public synchronized Set<IpAddress> addresses() {
+    synchronized Set<IpAddress> addresses() {
         return Set.copyOf(numbers.keySet());
     }
 }
