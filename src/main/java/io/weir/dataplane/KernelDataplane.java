@@ -232,9 +232,9 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(hostTables::writeAddresses);
     }
 
-    /** See {@link SourceNat#usedAsSource}. Thread-safe. */
-    public Set<IpAddress> usedAsSource(Set<IpAddress> addresses) {
-        return KernelErrors.translate(() -> sourceNat.usedAsSource(addresses));
+    /** See {@link FlowTable#sourcesInUse}. Thread-safe. */
+    public Set<IpAddress> sourcesInUse(Set<IpAddress> ignoredVips) {
+        return KernelErrors.translate(() -> flowTable().sourcesInUse(ignoredVips));
     }
 
     /** Adapts the NAT source ports to the current ip_local_port_range. Thread-safe. */

@@ -90,7 +90,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
     }
 
     synchronized void start() {
-        new VipFile(pinPath, node::status, this::nodeAddresses, node.dataplane::usedAsSource).start(scheduler);
+        new VipFile(pinPath, node::status, this::nodeAddresses, node.dataplane::sourcesInUse).start(scheduler);
         readyFile = Optional.of(new ReadyFile(pinPath, node::status, this::startupBlocker, this::vipBlocker));
         scheduler.every("bgp", Announcer.INTERVAL, announcer::poll);
         scheduler.loop("address-hook", hook::callIfDue);

@@ -67,7 +67,7 @@ class ReplacedSourceAddressTest {
             Path configuration = lab.file("lb1.edn");
             Files.writeString(configuration, Files.readString(configuration).replace(OLD_SOURCE, NEW_SOURCE));
             api(1, "POST", "reload");
-            nodes[1].awaitLine(line -> line.contains("keeping the old source address " + OLD_SOURCE));
+            nodes[1].awaitLine(line -> line.contains("keeping the removed address " + OLD_SOURCE));
             awaitAddress(1, NEW_SOURCE);
             assertServedAfterArpFlush(connection);
 

@@ -87,14 +87,33 @@ public final class FlowTable {
         long now = new Counters(maps).jiffies();
         Map<Integer, Duration> oldest = new HashMap<>();
         walkRecords(maps.map(MapShape.FLOWS), stored -> {
-            FlowState state = stored.state();
-            if (stored.isOpen() || (state != FlowState.SILENT && state != FlowState.REPLACED)) {
+            if (needsTranslation(stored)) {
                 Duration age = jiffies.since(stored.get(FlowAbi.Flow.CREATED), now);
                 oldest.merge(stored.proxy(), age, (a, b) -> a.compareTo(b) > 0 ? a : b);
             }
             return true;
         });
         return oldest;
+    }
+
+    /** Returns the NAT source addresses of the flows and replicas that have not ended, except of those to some VIPs. */
+    public Set<IpAddress> sourcesInUse(Set<IpAddress> ignoredVips) {
+        IntFunction<IpAddress> addresses = SourceTable.reader(maps);
+        Set<IpAddress> used = new HashSet<>();
+        walkRecords(maps.map(MapShape.FLOWS), stored -> {
+            if (!stored.isClosed() && needsTranslation(stored)) {
+                stored.source(addresses)
+                        .filter(_ -> !ignoredVips.contains(stored.vip().address()))
+                        .ifPresent(source -> used.add(source.peer().address()));
+            }
+            return true;
+        });
+        return used;
+    }
+
+    private static boolean needsTranslation(StoredFlow stored) {
+        FlowState state = stored.state();
+        return stored.isOpen() || (state != FlowState.SILENT && state != FlowState.REPLACED);
     }
 
     public static void addVips(BpfMap table, VipFilter filter) {

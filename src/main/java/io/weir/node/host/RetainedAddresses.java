@@ -7,9 +7,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,63 +15,83 @@ import org.slf4j.LoggerFactory;
  * Keeps a NAT source address after its removal from the configuration, until no connection uses the address. Otherwise
  * no host would answer the targets' ARP requests for the address, and the connections would hang.
  *
- * <p>A VIP is not kept for its own connections, because the operator may be moving the VIP to another host.
+ * <p>A removed VIP is released at once, so that it can move to another host. Its connections cannot continue, so they
+ * keep no source address either.
  */
-final class RetainedAddresses {
+public final class RetainedAddresses {
 
     private static final Logger LOG = LoggerFactory.getLogger(RetainedAddresses.class);
     static final Duration SCAN_INTERVAL = Duration.ofSeconds(10);
 
-    private final UnaryOperator<Set<IpAddress>> usedAsSource;
-    private final SortedSet<IpAddress> addresses;
+    public interface FlowScan {
+        /** Returns the NAT source addresses of open flows and replicas, except of those to {@code ignoredVips}. */
+        Set<IpAddress> sourcesInUse(Set<IpAddress> ignoredVips);
+    }
+
+    private final FlowScan flows;
+    private final Set<IpAddress> retained = new HashSet<>();
+
+    /** All addresses that were configured earlier, but are not now. */
+    private final Set<IpAddress> removed = new HashSet<>();
+
     private Set<IpAddress> configured;
-    private Set<IpAddress> usedAtLastScan = Set.of();
-    private long lastScanNanos;
+    private Set<IpAddress> configuredVips = Set.of();
+    private Set<IpAddress> unusedAtLastScan = Set.of();
+    private long nextScanNanos;
 
-    /** @param usedAsSource selects the addresses that connections use as their source, by scanning the flow table */
-    RetainedAddresses(Collection<IpAddress> beforeStart, UnaryOperator<Set<IpAddress>> usedAsSource) {
-        this.addresses = new TreeSet<>(beforeStart);
-        this.configured = Set.copyOf(beforeStart);
-        this.usedAsSource = usedAsSource;
+    /** @param previouslyListed the addresses of the previous process, any of which may have been a source address */
+    RetainedAddresses(Collection<IpAddress> previouslyListed, FlowScan flows, long nowNanos) {
+        this.configured = Set.copyOf(previouslyListed);
+        this.flows = flows;
+        this.nextScanNanos = nowNanos;
     }
 
-    /** Sets the configured addresses, and returns them together with the retained ones. */
-    synchronized List<IpAddress> update(Collection<IpAddress> current) {
-        configured = Set.copyOf(current);
-        addresses.addAll(current);
-        return List.copyOf(addresses);
-    }
-
-    /** Releases the removed addresses that no connection uses. Call this periodically, from one thread. */
-    void releaseUnused(long nowNanos) {
-        Set<IpAddress> removed = removed();
-        boolean isScanFresh = usedAtLastScan.containsAll(removed) && nowNanos - lastScanNanos < SCAN_INTERVAL.toNanos();
-        if (removed.isEmpty() || isScanFresh) {
-            return;
-        }
-        Set<IpAddress> used = usedAsSource.apply(removed);
-        for (IpAddress address : removed) {
-            boolean wasUsed = usedAtLastScan.contains(address);
-            if (!used.contains(address)) {
-                release(address);
-                if (wasUsed) {
-                    LOG.info("released the old source address {}, because its connections have ended", address);
-                }
-            } else if (!wasUsed) {
-                LOG.info("keeping the old source address {} until its connections have ended", address);
+    /**
+     * Returns the configured addresses together with the retained ones, sorted.
+     *
+     * @param addresses the configured VIPs and source addresses
+     */
+    synchronized List<IpAddress> update(Set<IpAddress> addresses, Set<IpAddress> vips) {
+        for (IpAddress address : configured) {
+            if (!addresses.contains(address) && removed.add(address) && !configuredVips.contains(address)) {
+                retained.add(address);
+                LOG.info("keeping the removed address {} while connections may use it as their source", address);
             }
         }
-        usedAtLastScan = used;
-        lastScanNanos = nowNanos;
+        removed.removeAll(addresses);
+        retained.removeAll(addresses);
+        configured = Set.copyOf(addresses);
+        configuredVips = Set.copyOf(vips);
+        Set<IpAddress> all = new TreeSet<>(addresses);
+        all.addAll(retained);
+        return List.copyOf(all);
     }
 
-    private synchronized Set<IpAddress> removed() {
-        Set<IpAddress> removed = new HashSet<>(addresses);
-        removed.removeAll(configured);
-        return removed;
+    /**
+     * Releases the addresses that two scans in a row have found unused. One scan could miss a connection that a peer
+     * has not replicated yet. Call this periodically, from one thread.
+     */
+    void releaseUnused(long nowNanos) {
+        if (nowNanos - nextScanNanos < 0) {
+            return;
+        }
+        Set<IpAddress> unused;
+        Set<IpAddress> ignoredVips;
+        synchronized (this) {
+            unused = new HashSet<>(retained);
+            ignoredVips = Set.copyOf(removed);
+        }
+        if (!unused.isEmpty()) {
+            nextScanNanos = nowNanos + SCAN_INTERVAL.toNanos();
+            unused.removeAll(flows.sourcesInUse(ignoredVips));
+            unused.stream().filter(unusedAtLastScan::contains).forEach(this::release);
+        }
+        unusedAtLastScan = unused;
     }
 
     private synchronized void release(IpAddress address) {
-        addresses.remove(address);
+        if (retained.remove(address)) {
+            LOG.info("released the removed address {}", address);
+        }
     }
 }

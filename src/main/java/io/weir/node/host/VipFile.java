@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,22 +32,16 @@ public final class VipFile {
     private final Supplier<Set<String>> nodes;
     private final RetainedAddresses retained;
 
-    /**
-     * @param nodes supplies the fixed addresses of the cluster's nodes, which keepalived must never move
-     * @param usedAsSource selects the addresses that connections use as their NAT source
-     */
+    /** @param nodes supplies the fixed addresses of the cluster's nodes, which keepalived must never move */
     public VipFile(
-            Path pinPath,
-            Supplier<Snapshot> snapshots,
-            Supplier<Set<String>> nodes,
-            UnaryOperator<Set<IpAddress>> usedAsSource) {
+            Path pinPath, Supplier<Snapshot> snapshots, Supplier<Set<String>> nodes, RetainedAddresses.FlowScan flows) {
         this.file = RuntimeFile.VIPS.of(pinPath);
         this.snapshots = snapshots;
         this.nodes = nodes;
-        List<IpAddress> beforeStart = file.lines().stream()
+        List<IpAddress> previouslyListed = file.lines().stream()
                 .flatMap(line -> IpAddress.tryParse(line.split("/", 2)[0]).stream())
                 .toList();
-        this.retained = new RetainedAddresses(beforeStart, usedAsSource);
+        this.retained = new RetainedAddresses(previouslyListed, flows, System.nanoTime());
     }
 
     public void start(Scheduler scheduler) {
@@ -69,7 +63,10 @@ public final class VipFile {
         }
         HostAddresses host = HostAddresses.read();
         Set<String> nodeAddresses = nodes.get();
-        return retained.update(floatingIps(desired, nodeAddresses).toList()).stream()
+        Set<IpAddress> vips = desired.proxies().stream()
+                .flatMap(proxy -> proxy.listen().addresses().stream())
+                .collect(Collectors.toSet());
+        return retained.update(floatingIps(desired, nodeAddresses).collect(Collectors.toSet()), vips).stream()
                 .filter(address -> !nodeAddresses.contains(address.toString()))
                 .flatMap(address -> host.linkOf(address).stream().map(link -> Cidr.of(address) + " " + link))
                 .toList();

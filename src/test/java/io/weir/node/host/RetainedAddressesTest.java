@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.model.IpAddress;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class RetainedAddressesTest {
@@ -15,33 +16,54 @@ class RetainedAddressesTest {
     private static final IpAddress NEW_SOURCE = IpAddress.parse("192.0.2.82");
     private static final long INTERVAL = RetainedAddresses.SCAN_INTERVAL.toNanos();
 
-    private Set<IpAddress> used = Set.of(OLD_SOURCE);
+    /** Whether a connection to {@link #VIP} uses {@link #OLD_SOURCE}. */
+    private boolean isConnected = true;
+
     private int scans;
-    private final RetainedAddresses retained = new RetainedAddresses(List.of(VIP, OLD_SOURCE), _ -> {
-        scans++;
-        return used;
-    });
+    private RetainedAddresses retained = start();
 
-    @Test
-    void a_replaced_source_address_stays_until_its_connections_have_ended() {
-        assertThat(addressesAt(0, VIP, NEW_SOURCE)).containsExactly(VIP, OLD_SOURCE, NEW_SOURCE);
-        assertThat(addressesAt(INTERVAL, VIP, NEW_SOURCE)).contains(OLD_SOURCE);
-
-        used = Set.of();
-
-        assertThat(addressesAt(2 * INTERVAL, VIP, NEW_SOURCE)).containsExactly(VIP, NEW_SOURCE);
+    @BeforeEach
+    void configure() {
+        addressesAt(0, VIP, OLD_SOURCE);
     }
 
     @Test
-    void a_removed_vip_does_not_wait_for_the_next_periodic_scan() {
-        addressesAt(0, VIP);
+    void a_replaced_source_address_stays_until_two_scans_find_no_connection() {
+        assertThat(addressesAt(0, VIP, NEW_SOURCE)).containsExactly(VIP, OLD_SOURCE, NEW_SOURCE);
+        assertThat(addressesAt(INTERVAL, VIP, NEW_SOURCE)).contains(OLD_SOURCE);
 
-        assertThat(addressesAt(1)).containsExactly(OLD_SOURCE);
+        isConnected = false;
+
+        assertThat(addressesAt(2 * INTERVAL, VIP, NEW_SOURCE)).contains(OLD_SOURCE);
+        assertThat(addressesAt(3 * INTERVAL, VIP, NEW_SOURCE)).containsExactly(VIP, NEW_SOURCE);
+    }
+
+    @Test
+    void a_connection_that_is_replicated_after_the_first_scan_keeps_its_address() {
+        isConnected = false;
+        addressesAt(0, VIP, NEW_SOURCE);
+
+        isConnected = true;
+
+        assertThat(addressesAt(INTERVAL, VIP, NEW_SOURCE)).contains(OLD_SOURCE);
+    }
+
+    @Test
+    void a_removed_vip_is_released_at_once_and_its_connections_keep_no_source_address() {
+        assertThat(addressesAt(0)).containsExactly(OLD_SOURCE);
+        assertThat(addressesAt(INTERVAL)).isEmpty();
+    }
+
+    @Test
+    void an_address_that_was_replaced_by_a_restart_is_kept() {
+        retained = start(VIP, OLD_SOURCE);
+        addressesAt(0, VIP, NEW_SOURCE);
+
+        assertThat(addressesAt(INTERVAL, VIP, NEW_SOURCE)).containsExactly(VIP, OLD_SOURCE, NEW_SOURCE);
     }
 
     @Test
     void the_flow_table_is_scanned_only_for_removed_addresses_and_once_per_interval() {
-        addressesAt(0, VIP, OLD_SOURCE);
         assertThat(scans).isZero();
 
         addressesAt(1, VIP);
@@ -49,9 +71,19 @@ class RetainedAddressesTest {
         assertThat(scans).isOne();
     }
 
+    private RetainedAddresses start(IpAddress... previouslyListed) {
+        RetainedAddresses.FlowScan flows = ignoredVips -> {
+            scans++;
+            return isConnected && !ignoredVips.contains(VIP) ? Set.of(OLD_SOURCE) : Set.of();
+        };
+        return new RetainedAddresses(List.of(previouslyListed), flows, 0);
+    }
+
     private List<IpAddress> addressesAt(long nanos, IpAddress... configured) {
-        retained.update(List.of(configured));
+        Set<IpAddress> addresses = Set.of(configured);
+        Set<IpAddress> vips = addresses.contains(VIP) ? Set.of(VIP) : Set.of();
+        retained.update(addresses, vips);
         retained.releaseUnused(nanos);
-        return retained.update(List.of(configured));
+        return retained.update(addresses, vips);
     }
 }
