@@ -154,9 +154,9 @@
 	 * Also counts dropped ICMP errors that report an MTU below 1280 to a full NAT target. Clients share a NAT \
 	 * address, so the target would apply one client's tiny MTU to all; see mode_may_report_mtu(). \
 	 */ \
-	X(TOO_BIG, 55, DROPPED, HARMLESS, "Packets in full NAT or direct server return that exceed the path MTU. The senders got an ICMP error.") \
+	X(TOO_BIG, 55, DROPPED, HARMLESS, "Packets in full NAT, in direct server return or from a local client that exceed the path MTU. The senders got an ICMP error.") \
 	/* The TTL of a full NAT or DSR packet has run out; the sender gets an ICMP error. */ \
-	X(TTL_EXPIRED, 56, DROPPED, HARMLESS, "Packets in full NAT or direct server return whose TTL expired here. The senders got an ICMP error.") \
+	X(TTL_EXPIRED, 56, DROPPED, HARMLESS, "Packets in full NAT, in direct server return or from a local client whose TTL expired here. The senders got an ICMP error.") \
 	/* The packet cannot be forwarded yet, because the target must receive the PROXY header first. */ \
 	X(HEADER_PENDING, 57, DROPPED, HARMLESS, "Packets that would have reached the target before the PROXY header, or opened a connection without it. They are retransmitted.") \
 	/* Another CPU is inserting or freeing the packet's flow, or an upgrade is still copying the flow. */ \
@@ -183,7 +183,7 @@
 	/* A SYN goes to another target, because the previous one refused it or did not answer. */ \
 	X(RETRIED, 64, FORWARDED, WARN, "New connections were retried on another target after a refusal or timeout, as :retries allows.") \
 	/* A full NAT or DSR packet exceeds the path MTU and has no DF flag, so it was split. */ \
-	X(FRAGMENTED, 65, FORWARDED, HARMLESS, "IPv4 packets in full NAT or direct server return that exceed the path MTU and were fragmented, which is slower.") \
+	X(FRAGMENTED, 65, FORWARDED, HARMLESS, "IPv4 packets in full NAT, in direct server return or from a local client that exceed the path MTU and were fragmented, which is slower.") \
 	/* A packet has no equivalent in the other address family (RFC 7915). */ \
 	X(UNTRANSLATABLE, 66, DROPPED, WARN, "Packets that cannot be translated between IPv4 and IPv6, such as fragmented datagrams without a UDP checksum.") \
 	/* Weir ignored an ARP or ND request, because another VRRP master claims the address; see two_masters.h. */ \

@@ -62,12 +62,14 @@ static __always_inline bool may_fragment(const struct packet *packet)
  * Whether the kernel would not forward this packet after translation:
  * - In full NAT, the source is a local address.
  * - In DSR, the destination is still the VIP.
- * - A local client's packet keeps its route to the VIP, so the kernel would deliver the packet to this host.
+ * - A local client's packet keeps its route to the VIP, so the kernel would deliver the packet to this host. That is
+ *   right only if the route lookup found no next hop, because the target may then be on this host.
  */
 static __always_inline bool must_bypass_stack(const struct packet *packet, const struct rewrite *rewrite)
 {
 	return rewrite->mode & (MODE_FULL_NAT | MODE_DSR) ||
-	       (packet->interface == LOOPBACK_INTERFACE && rewrite->direction == DIRECTION_FORWARD);
+	       (packet->interface == LOOPBACK_INTERFACE && rewrite->direction == DIRECTION_FORWARD &&
+		rewrite->hop.interface != HOP_STACK);
 }
 
 /*

@@ -243,6 +243,19 @@ class LocalClientsTest {
         }
     }
 
+    /** No interface has the target's address, so Weir cannot tell that the target is on this host. */
+    @Test
+    @Order(12)
+    void in_nat_mode_a_local_client_reaches_a_target_behind_a_local_route() throws IOException {
+        office.balancer.run("ip route add local 10.79.0.0/24 dev lo");
+        Backend.start(office.balancer, "lb", new InetSocketAddress("10.79.0.2", TARGET_PORT));
+        office.weir.reconfigure(
+                office.configuration(wildcardProxy(96, List.of("10.79.0.2"), ":local-clients true"), API_SETTINGS));
+        try (EchoClient tcp = EchoClient.tcp(office.balancer, OfficeNetwork.BALANCER.v4(), 96)) {
+            assertThat(tcp.requestDetails().server()).isEqualTo("lb");
+        }
+    }
+
     @Test
     @Order(13)
     void in_native_xdp_mode_the_detach_command_cleans_up_after_a_killed_node() throws IOException {
