@@ -22,7 +22,7 @@ enum fast_result {
 	 * would be safe, but BPF has too few registers to hold one.)
 	 */
 	FAST_FLOW_GONE = -5,
-	FAST_REFUSE = -6, /* the slow path must report and refuse a new flow, because of scratch->reason */
+	FAST_REFUSE = -6, /* the slow path must refuse and report the new flow; scratch->reason holds the reason */
 };
 
 /* Whether the packet can use its cached next hop. For a reply, copies the hop to *to_client. */
@@ -34,7 +34,10 @@ static __always_inline bool has_cached_hop(union hop_words *to_client, const str
 
 	if (direction == DIRECTION_REPLY)
 		return client_hop_read(to_client, flow, found->word, settings, now);
-	/* Once a second, let the slow path check whether an established UDP flow's target is still usable. */
+	/*
+	 * Once a second, let the slow path check whether a UDP flow's target is still usable. A new flow is exempt, because
+	 * it stores udp_timeout in place of target_checked.
+	 */
 	if (flow->protocol == IPPROTO_UDP && now - flow->target_checked >= settings->hz &&
 	    state_of(found->word) != FLOW_UDP_NEW)
 		return false;

@@ -129,7 +129,7 @@ __noinline bool accept_first_reply(hook_context *context, __u32 id, __u64 word, 
 
 	if (strips_vlan_tags(context->ingress_ifindex) || !begin_read(&read, id, word, settings))
 		return false;
-	/* A UDP reply that comes after a second establishes its flow, which only the slow path can do. */
+	/* If a UDP flow is at least one second old, a reply establishes it, which only the slow path can do. */
 	if (state_of(word) != FLOW_SYN_SENT && (state_of(word) != FLOW_UDP_NEW || is_a_second_old(read.flow, settings)))
 		return false;
 	/*
@@ -180,14 +180,17 @@ static __always_inline bool has_capacity_for(const struct flow *flow, const stru
 	       !is_target_full(flow->target, settings);
 }
 
-/* Applies a rate limit that counts handshakes. Returns false, and takes no token, if the slow path must decide. */
+/*
+ * Applies a rate limit that counts handshakes. Returns false, and takes no token, if the slow path must decide. If
+ * another CPU changes the bucket before the flow is established, the slow path takes a second token.
+ */
 __noinline bool take_handshake_token(__u32 id)
 {
 	const struct settings *settings = settings_find();
 	const struct flow_bucket *bucket = bucket_of(id);
 	struct scratch *scratch = scratch_find();
 
-	/* With two such limits, the first could take a token before the second refuses the handshake. */
+	/* If both limits count handshakes and the target's refuses, the slow path would take the client's token again. */
 	if (!scratch || !bucket ||
 	    (settings->flags & SETTINGS_PROVEN_SOURCES && settings->flags & SETTINGS_PROVEN_TARGETS))
 		return false;

@@ -90,7 +90,7 @@ static __always_inline enum first_insert insert_first(struct flow_entry *entry, 
 }
 
 /*
- * Hands a new flow over to the slow path, and returns "result", which says where the slow path continues. The packet
+ * Hands a new flow over to the slow path, and returns "result", which is FAST_TAKE_PORT or FAST_REFUSE. The packet
  * and the flow must already be in *scratch.
  */
 static __always_inline int continue_in_slow_path(struct scratch *scratch, const struct service *service,

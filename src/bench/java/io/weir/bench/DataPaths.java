@@ -167,7 +167,8 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
         }
         pair.compare(name + "SYN", node -> measureNewFlows(node, addresses, List.of(node.fromClient(syn))));
         pair.compare(
-                name + "a packet of a UDP query", node -> measureNewFlows(node, addresses, node.udpQuery(addresses)));
+                name + "a packet of a new UDP flow",
+                node -> measureNewFlows(node, addresses, node.udpQuery(addresses)));
     }
 
     private static double measureForwarding(

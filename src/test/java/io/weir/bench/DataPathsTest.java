@@ -15,7 +15,7 @@ class DataPathsTest {
     }
 
     @Test
-    void a_slow_median_within_the_noise_reaches_the_goal() {
+    void a_slowdown_within_the_noise_reaches_the_goal() {
         assertThat(goal(0.9, 0.9, 1, 1, 1.1, 1.1, 1.1, 1.2, 1.2, 1.3, 1.3).isMet())
                 .isTrue();
     }

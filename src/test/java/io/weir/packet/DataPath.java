@@ -268,6 +268,10 @@ public final class DataPath implements AutoCloseable {
         return runner.run(hook, side, frame, gsoSize);
     }
 
+    int ifindex(Side side) {
+        return namespace.index(side);
+    }
+
     /** Returns the frames that the data path has injected into the client-side interface since the last call. */
     List<byte[]> injected() {
         return namespace.tap().drain();

@@ -135,12 +135,38 @@ final class FastPathRows {
                     script.setModes(Modes.of(Flag.HAIRPIN));
                     assertFastConnection(script);
                 }),
-                row("forwards a connection on the members of a bond", script -> {
+                row("accepts a SYN-ACK on a member of the bond that leads to the target", script -> {
                     script.handshake(OTHER_CLIENT, VIP, TARGET);
-                    // Without a master in the map "links", each member stands in for its own bond.
+                    Packet syn = script.syn(CLIENT, VIP);
                     markInterfacesSpecial(script);
-                    assertFast(script, script::handshake);
+                    assertFast(
+                            script,
+                            () -> script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn)));
+                    Packet synAck = script.synAck(TARGET, CLIENT).with(syn.destinationMac(), syn.sourceMac());
+                    setBond(script, Side.CLIENTS, script.path().ifindex(Side.SERVERS));
+                    try {
+                        assertFast(
+                                script,
+                                () -> assertThat(xdpVerdict(script, Side.CLIENTS, synAck))
+                                        .isEqualTo(Hook.Verdict.SENT));
+                    } finally {
+                        setBond(script, Side.CLIENTS, 0);
+                    }
                 }),
+                row("limits the rate of new UDP flows, but not of their later datagrams", script -> {
+                            script.handshake(OTHER_CLIENT, VIP, TARGET);
+                            script.configure(setup ->
+                                    setup.withLimits(RateLimits.ofSources(new Rate(1, 1, Rate.Count.ATTEMPTS))));
+                            script.sendRequest(script.tcp(OTHER_CLIENT, VIP, ACK));
+                            Packet query = script.udp(CLIENT, VIP);
+                            assertFast(script, () -> {
+                                script.sendRequest(query);
+                                script.fromClient(query.withSource(CLIENT.address(script.family()), 5000))
+                                        .dropped(Reason.SOURCE_LIMITED);
+                            });
+                            script.sendRequest(query);
+                        })
+                        .counting(Reason.SOURCE_LIMITED),
                 row("leaves new flows to TC if the NIC strips VLAN tags", script -> {
                     script.handshake(OTHER_CLIENT, VIP, TARGET);
                     Packet syn = script.syn(CLIENT, VIP);
@@ -158,16 +184,19 @@ final class FastPathRows {
     }
 
     private static Row rateLimited(Function<Rate, RateLimits> limits, Rate.Count count, Reason reason) {
-        return row("counts %s, and then refuses a SYN as %s".formatted(count, reason), script -> {
-                    script.handshake(OTHER_CLIENT, VIP, TARGET);
-                    script.configure(setup -> setup.withLimits(limits.apply(new Rate(1, 1, count))));
-                    script.sendRequest(script.tcp(OTHER_CLIENT, VIP, ACK));
-                    Packet secondSyn = script.syn(CLIENT, VIP).withSource(CLIENT.address(script.family()), 5000);
-                    assertFast(script, () -> {
-                        script.handshake();
-                        script.fromClient(secondSyn).dropped(reason);
-                    });
-                })
+        return row(
+                        "limits the rate of %s, and drops the next SYN with the reason %s".formatted(count, reason),
+                        script -> {
+                            script.handshake(OTHER_CLIENT, VIP, TARGET);
+                            script.configure(setup -> setup.withLimits(limits.apply(new Rate(1, 1, count))));
+                            script.sendRequest(script.tcp(OTHER_CLIENT, VIP, ACK));
+                            Packet secondSyn =
+                                    script.syn(CLIENT, VIP).withSource(CLIENT.address(script.family()), 5000);
+                            assertFast(script, () -> {
+                                script.handshake();
+                                script.fromClient(secondSyn).dropped(reason);
+                            });
+                        })
                 .counting(reason);
     }
 
@@ -182,9 +211,21 @@ final class FastPathRows {
         shareNextHops(script.path().objects().map(MapShape.TARGET_COUNTERS));
         markInterfacesSpecial(script);
         toggleTagStripping(script);
-        TestRun.Result result = script.path().runProgram(Hook.XDP, side, packet.frame(), 0);
+        Hook.Verdict verdict = xdpVerdict(script, side, packet);
         toggleTagStripping(script);
-        assertThat(Hook.XDP.verdict(result.action())).isEqualTo(Hook.Verdict.PASSED);
+        assertThat(verdict).isEqualTo(Hook.Verdict.PASSED);
+    }
+
+    private static Hook.Verdict xdpVerdict(PacketScript script, Side side, Packet packet) {
+        return Hook.XDP.verdict(
+                script.path().runProgram(Hook.XDP, side, packet.frame(), 0).action());
+    }
+
+    private static void setBond(PacketScript script, Side member, int bondIfindex) {
+        BpfMap links = script.path().objects().map(MapShape.LINKS);
+        MemorySegment link = links.get(script.path().ifindex(member));
+        NodeAbi.Link.MASTER.set(link, bondIfindex);
+        links.put(script.path().ifindex(member), link);
     }
 
     private static void toggleTagStripping(PacketScript script) {
