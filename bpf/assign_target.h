@@ -61,13 +61,15 @@ __noinline int select_other_than_client(struct scratch *scratch)
 }
 
 /* Selects a target for the flow in scratch->entry. Returns REASON_NONE, or the reason why there is no target. */
-static __always_inline enum reason assign_target(struct scratch *scratch, const struct settings *settings)
+__noinline enum reason assign_target(struct scratch *scratch)
 {
 	const struct target *target;
 	enum reason reason;
 	__u32 index = 0;
 
-	reason = select_target(&scratch->packet, &scratch->service, settings, &scratch->choice, &index);
+	if (!scratch)
+		return REASON_NO_TARGET;
+	reason = select_target(&scratch->packet, &scratch->service, settings_find(), &scratch->choice, &index);
 	if (reason)
 		return reason;
 	target = target_at(index);

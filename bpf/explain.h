@@ -92,7 +92,7 @@ __noinline enum reason explain_target(hook_context *context, struct scratch *scr
 
 	if (!scratch || !question)
 		return REASON_NO_TARGET;
-	reason = assign_target(scratch, settings) ?: flow_begin(context, scratch, settings);
+	reason = assign_target(scratch) ?: flow_begin(context, scratch, settings);
 	if (reason)
 		return reason;
 	question->choice = choice_of(scratch);

@@ -19,11 +19,14 @@
 #include "packet/icmp.h"
 
 /* Finds the flow that an ICMP error refers to, and fills in scratch->rewrite. Returns false if no flow matches. */
-static __always_inline bool quote_find_flow(struct scratch *scratch, enum direction direction)
+__noinline bool quote_find_flow(struct scratch *scratch, enum direction direction)
 {
-	struct flow_entry *entry = &scratch->entry;
+	struct flow_entry *entry;
 	int id;
 
+	if (!scratch)
+		return false;
+	entry = &scratch->entry;
 	entry_from_key(entry, scratch->packet.family, &scratch->quote.key, direction);
 	id = flow_find(entry, direction, CONFIRMED);
 	if (id >= 0)
@@ -88,15 +91,12 @@ __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, st
  * Selects a target for an ICMP error that matches no flow, and fills in scratch->rewrite. This works only for direct
  * server return and :per-datagram listeners, which need no flow to find a target.
  */
-__noinline bool quote_select_target(hook_context *context, struct scratch *scratch)
+static __always_inline bool quote_select_target(hook_context *context, struct scratch *scratch)
 {
-	const struct settings *settings = settings_find();
 	const struct service *service;
 	struct flow_key error;
 	bool is_found = false;
 
-	if (!scratch)
-		return false;
 	error = scratch->packet.key;
 	scratch->packet.key = scratch->quote.key;
 	service = listener_find(&scratch->packet);
@@ -111,7 +111,7 @@ __noinline bool quote_select_target(hook_context *context, struct scratch *scrat
 		 * client's datagram. If the error keeps occurring, it eventually reaches the right target.
 		 */
 		is_found =
-			!assign_target(scratch, settings) &&
+			!assign_target(scratch) &&
 			(mode_needs_no_record(service) ? !mode_choose(context, scratch) :
 							 record_read_per_datagram(&scratch->entry, DIRECTION_FORWARD));
 		mode_rewrite_entry(scratch, DIRECTION_FORWARD);

@@ -80,7 +80,7 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 	entry = &scratch->entry;
 	if (!(settings->datagram_ports & datagram_port_bit(entry->flow.vip_port)))
 		((struct settings *)settings)->datagram_ports |= datagram_port_bit(entry->flow.vip_port);
-	reason = assign_target(scratch, settings) ?: flow_begin(context, scratch, settings);
+	reason = assign_target(scratch) ?: flow_begin(context, scratch, settings);
 	if (reason) {
 		/*
 		 * Advance the round robin counter. Otherwise all later datagrams would select this unusable target too.

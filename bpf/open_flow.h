@@ -210,7 +210,7 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 	if (!scratch)
 		return STEP_DEFER;
 	entry = &scratch->entry;
-	reason = assign_target(scratch, settings) ?: flow_begin(context, scratch, settings);
+	reason = assign_target(scratch) ?: flow_begin(context, scratch, settings);
 	if (reason)
 		return refuse_opening(scratch, reason);
 	if ((mode_header_is_pending(&entry->flow) && !hook_sends_headers()) ||

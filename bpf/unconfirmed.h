@@ -273,8 +273,7 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 		return STEP_TRACK_HEADER;
 	if (mode_may_reach_earlier(&scratch->packet, &entry->flow))
 		return refuse(scratch, REASON_BEFORE_HANDSHAKE);
-	if (scratch->packet.flags & PACKET_LATER_FRAGMENT ||
-	    !mode_request_confirms(context, &scratch->packet, entry, settings))
+	if (scratch->packet.flags & PACKET_LATER_FRAGMENT || !mode_request_confirms(context, &scratch->packet, entry))
 		return STEP_TRANSLATE;
 	if (entry->flow.state != FLOW_SYN_RECEIVED ||
 	    !(settings->flags & (SETTINGS_PROVEN_SOURCES | SETTINGS_PROVEN_TARGETS | SETTINGS_LIMIT_CONNECTIONS)))

@@ -264,9 +264,12 @@ static __always_inline bool mode_completes_handshake(hook_context *context, cons
 }
 
 /* Updates a half-open flow when a packet from its client arrives. Returns whether the flow is now established. */
-static __always_inline bool mode_request_confirms(hook_context *context, const struct packet *packet,
-						  struct flow_entry *entry, const struct settings *settings)
+__noinline bool mode_request_confirms(hook_context *context, struct packet *packet, struct flow_entry *entry)
 {
+	const struct settings *settings = settings_find();
+
+	if (!packet || !entry)
+		return false;
 	if (is_dsr(&entry->flow) && !is_udp(packet))
 		return dsr_request_confirms(context, packet, entry, settings);
 	return !splice_ignores(packet, &entry->flow, DIRECTION_FORWARD) && !full_nat_outlives_reset(packet, entry) &&

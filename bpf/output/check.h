@@ -12,6 +12,7 @@
 #ifndef WEIR_OUTPUT_CHECK_H
 #define WEIR_OUTPUT_CHECK_H
 
+#include "mode/mode.h"
 #include "packet/cross_family.h"
 #include "packet/tunnel.h"
 #include "select/listener.h"
@@ -44,27 +45,31 @@ static __always_inline bool check_owns(hook_context *context, const struct packe
 	return check->has_begun && !check->has_ended;
 }
 
-/* Converts a TCP packet from IPv4 to IPv6 or vice versa. The new IP header gets the addresses in "rewrite". */
-__noinline bool change_family(hook_context *context, struct packet *packet, struct rewrite *rewrite)
-{
-	if (!packet || !rewrite || packet->network != ETH_HLEN ||
-	    !rewrite_to_other_family(context, packet, rewrite, NULL, 0))
-		return false;
-	packet->family = other_family(packet->family);
-	packet->bytes += ETH_HLEN + ip_header_length(packet->family) - packet->transport;
-	return true;
-}
-
-static __always_inline bool check_readdress(hook_context *context, struct scratch *scratch, __u8 family,
-					    const __be32 *from, const __be32 *to)
+/* Sets the addresses in scratch->rewrite, and keeps the packet's ports. */
+static __always_inline void check_set_addresses(struct scratch *scratch, const __be32 *from, const __be32 *to)
 {
 	const struct flow_key *key = &scratch->packet.key;
 	struct rewrite *rewrite = &scratch->rewrite;
 
 	end_rewrite_set(&rewrite->source, 4, key->source, key->source_port, from, key->source_port);
 	end_rewrite_set(&rewrite->destination, 4, key->destination, key->destination_port, to, key->destination_port);
-	return family == scratch->packet.family ? rewrite_packet(context, &scratch->packet, rewrite, NULL, 0) :
-						  change_family(context, &scratch->packet, rewrite);
+}
+
+/* Gives the packet the addresses in scratch->rewrite. If "family" is not the packet's, replaces the IP header. */
+__noinline bool check_readdress(hook_context *context, struct scratch *scratch, __u32 family)
+{
+	struct packet *packet;
+
+	if (!scratch)
+		return false;
+	packet = &scratch->packet;
+	if (family == packet->family)
+		return rewrite_packet(context, packet, &scratch->rewrite, NULL, 0);
+	if (packet->network != ETH_HLEN || !mode_change_family(context, scratch, false, 0))
+		return false;
+	packet->family = family;
+	packet->bytes += ETH_HLEN + ip_header_length(packet->family) - packet->transport;
+	return true;
 }
 
 /* The source address that the target sees for the health check. */
@@ -97,15 +102,16 @@ __noinline enum step check_translate(hook_context *context, struct scratch *scra
 			check->has_ended = true;
 		if (!same_address(key->destination, check->target) || !check_owns(context, packet, check))
 			return STEP_REFUSE;
-		is_ready = check_readdress(context, scratch, check->family, check_client(check), check->vip) &&
+		check_set_addresses(scratch, check_client(check), check->vip);
+		is_ready = check_readdress(context, scratch, check->family) &&
 			   (!check->tunnel.family ||
 			    tunnel_wrap(context, packet, check->tunnel, key->source, key->destination));
 	} else {
 		if (!check->has_begun || check->has_ended || !same_address(key->source, check->vip) ||
 		    !same_address(key->destination, check_client(check)))
 			return STEP_REFUSE;
-		is_ready = check_readdress(context, scratch, check->tunnel.family ?: check->family, check->target,
-					   check->source);
+		check_set_addresses(scratch, check->target, check->source);
+		is_ready = check_readdress(context, scratch, check->tunnel.family ?: check->family);
 	}
 	return is_ready ? STEP_DEFER : refuse(scratch, REASON_REWRITE_FAILED);
 }

@@ -117,7 +117,7 @@ __noinline enum step track_request_before_header(hook_context *context, struct s
 	is_below = (__s32)(bpf_ntohl(tcp->seq) - first_sequence(flow)) < 0;
 
 	if (tcp->rst) {
-		mode_request_confirms(context, &scratch->packet, &scratch->entry, settings);
+		mode_request_confirms(context, &scratch->packet, &scratch->entry);
 		return was_sent ? STEP_TRANSLATE : pass_shifted(scratch);
 	}
 	if (is_syn(&scratch->packet) && !has_data && bpf_ntohl(tcp->seq) + 1 == first_sequence(flow))
