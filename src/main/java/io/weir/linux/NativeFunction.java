@@ -35,6 +35,9 @@ public final class NativeFunction {
     private static final StructLayout STATE = Linker.Option.captureStateLayout();
     private static final long ERRNO = STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
 
+    /** Receives errno if the caller does not need it, which saves an allocation. Nothing reads this memory. */
+    private static final MemorySegment IGNORED_STATE = Arena.global().allocate(STATE);
+
     private static final int MAX_ARGS = 7;
 
     /**
@@ -100,16 +103,16 @@ public final class NativeFunction {
 
     /** Calls a libbpf function, and returns its non-negative result or -errno. */
     public int call(Object... arguments) {
-        return (int) invoke(arguments).value();
+        return (int) invoke(arguments, IGNORED_STATE);
     }
 
     /** Calls a function that returns a pointer. A NULL result is not treated as an error. */
     public MemorySegment pointer(Object... arguments) {
-        return (MemorySegment) invoke(arguments).value();
+        return (MemorySegment) invoke(arguments, IGNORED_STATE);
     }
 
     public void run(Object... arguments) {
-        invoke(arguments);
+        invoke(arguments, IGNORED_STATE);
     }
 
     public int check(String operation, Object... arguments) {
@@ -129,7 +132,7 @@ public final class NativeFunction {
     /** Calls a function that sets errno. Throws a {@link KernelException} on a NULL or negative result. */
     public Object checkErrno(String operation, Object... arguments) {
         StringBuilder log = new StringBuilder();
-        Result result = Libbpf.captureLog(log, () -> invoke(arguments));
+        Result result = Libbpf.captureLog(log, () -> invokeWithErrno(arguments));
         if (isFailure(result.value())) {
             throw new KernelException(operation, result.errno(), log.toString());
         }
@@ -138,13 +141,19 @@ public final class NativeFunction {
 
     /** Calls a libc function, and returns its result or -errno. */
     public long callErrno(Object... arguments) {
-        Result result = invoke(arguments);
+        Result result = invokeWithErrno(arguments);
         return isFailure(result.value()) ? -result.errno() : ((Number) result.value()).longValue();
     }
 
-    private Result invoke(Object[] arguments) {
+    private Result invokeWithErrno(Object[] arguments) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment state = arena.allocate(STATE);
+            return new Result(invoke(arguments, state), state.get(JAVA_INT, ERRNO));
+        }
+    }
+
+    private Object invoke(Object[] arguments, MemorySegment state) {
+        try (Arena arena = Arena.ofConfined()) {
             MemorySegment[] words = words(arguments, arena);
             long returned = (long) CALL.invokeExact(
                     address, state, words[0], words[1], words[2], words[3], words[4], words[5], words[6]);
@@ -153,7 +162,7 @@ public final class NativeFunction {
                     memory.copyFrom(words[i]);
                 }
             }
-            return new Result(decode(returned), state.get(JAVA_INT, ERRNO));
+            return decode(returned);
         } catch (Throwable t) {
             throw failed(name, t);
         }

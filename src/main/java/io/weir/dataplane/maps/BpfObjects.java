@@ -15,6 +15,7 @@ import io.weir.linux.bpf.Btf;
 import io.weir.linux.bpf.KernelTypes;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -250,12 +251,17 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         }
         try (BpfObject object = BpfObject.open(Abi.OBJECT, ObjectFiles.read(Abi.OBJECT))) {
             object.globalVariables().autocreate(false); // they exist only to make clang emit their types
+            List<ObjectMap> created = new ArrayList<>();
             for (ObjectMap map : object.declaredMaps()) {
-                map.autocreate(missing.contains(map.name()));
-                sizes.of(map.name()).ifPresent(map::maxEntries);
+                if (missing.contains(map.name())) {
+                    sizes.of(map.name()).ifPresent(map::maxEntries);
+                    created.add(map);
+                } else {
+                    map.autocreate(false);
+                }
             }
             object.load();
-            missing.forEach(name -> maps.put(name, object.map(name).loaded()));
+            created.forEach(map -> maps.put(map.name(), map.loaded()));
         }
     }
 
@@ -275,12 +281,17 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         try (Arena arena = Arena.ofConfined();
                 BpfObject object =
                         BpfObject.open(objectName, patch.apply(files.elf(objectName, arena)), KernelTypes.FILE)) {
-            await(mapCreation);
-            shareWith(object);
             programs(objectName).forEach(program -> object.program(program).autoload(program.equals(name)));
+            BpfMaps awaited = this::awaitMap; // lists the object's maps while the kernel still creates them
+            awaited.shareWith(object);
             object.load();
             return object.program(name).loaded();
         }
+    }
+
+    private BpfMap awaitMap(String name) {
+        await(mapCreation);
+        return map(name);
     }
 
     @Override
