@@ -68,7 +68,8 @@ static __always_inline bool read_first_packet(hook_context *context, struct scra
 }
 
 /*
- * Like insert_first(), but applies the rate limits first. If the insertion then fails, because the bucket is full or another CPU has changed it, the slow path takes a second token.
+ * Like insert_first(), but applies the rate limits first. If the insertion then fails, because the bucket is full or
+ * another CPU has changed it, the slow path takes a second token.
  */
 static __always_inline enum first_insert insert_within_limits(struct scratch *scratch, const struct settings *settings)
 {

@@ -62,8 +62,8 @@ static __always_inline bool may_fragment(const struct packet *packet)
  * Whether the kernel would not forward this packet after translation:
  * - In full NAT, the source is a local address.
  * - In DSR, the destination is still the VIP.
- * - A local client's packet keeps its route to the VIP, so the kernel would deliver the packet to this host. That is
- *   right only if the route lookup found no next hop, because the target may then be on this host.
+ * - A local client's packet keeps its route to the VIP, so the kernel would deliver the packet to this host. If
+ *   the route lookup found no next hop, the target may be on this host, so Weir does leave the packet to the kernel.
  */
 static __always_inline bool must_bypass_stack(const struct packet *packet, const struct rewrite *rewrite)
 {

@@ -96,7 +96,7 @@ public final class FlowTable {
         return oldest;
     }
 
-    /** Returns the NAT source addresses of the flows and replicas that have not ended, except of those to some VIPs. */
+    /** Returns the NAT source addresses of open flows and replicas. Skips the flows to {@code ignoredVips}. */
     public Set<IpAddress> sourcesInUse(Set<IpAddress> ignoredVips) {
         IntFunction<IpAddress> addresses = SourceTable.reader(maps);
         Set<IpAddress> used = new HashSet<>();
