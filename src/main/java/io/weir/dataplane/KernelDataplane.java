@@ -237,6 +237,14 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return KernelErrors.translate(() -> flowTable().sourcesInUse(ignoredVips));
     }
 
+    /**
+     * Whether a replica or a listener with this source address was written since the given {@link System#nanoTime}.
+     * Needs no scan of the flow table. Thread-safe.
+     */
+    public boolean hasSeenSource(IpAddress address, long sinceNanos) {
+        return tables.sources().wasRequested(address, sinceNanos);
+    }
+
     /** Adapts the NAT source ports to the current ip_local_port_range. Thread-safe. */
     public void refreshSourcePorts() {
         KernelErrors.run(sourceNat::refreshPorts);

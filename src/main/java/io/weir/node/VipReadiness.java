@@ -54,6 +54,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
     private final Node node;
     private final Path pinPath;
     private final StandbyFile file;
+    private final VipFile vipFile;
     private final Announcer announcer;
     private final AddressHook hook;
     private final Scheduler scheduler = new Scheduler();
@@ -69,12 +70,19 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         this.pinPath = pinPath;
         this.file = StandbyFile.of(pinPath);
         this.isStandby = file.exists();
+        this.vipFile = new VipFile(
+                pinPath,
+                node::status,
+                this::nodeAddresses,
+                node.dataplane::sourcesInUse,
+                node.dataplane::hasSeenSource);
         this.announcer = new Announcer(pinPath, node::status, this::notReadyReason);
         MasterAddresses masterAddresses = new MasterAddresses(
                 node::vipRoles,
                 HeldVips::hasVrrpSocket,
                 HostAddresses::read,
                 this::nodeAddresses,
+                vipFile::removedSourcesInUse,
                 System.currentTimeMillis());
         this.hook = new AddressHook(
                 () -> node.status().desired().filter(_ -> !isStandby),
@@ -90,7 +98,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
     }
 
     synchronized void start() {
-        new VipFile(pinPath, node::status, this::nodeAddresses, node.dataplane::sourcesInUse).start(scheduler);
+        vipFile.start(scheduler);
         readyFile = Optional.of(new ReadyFile(pinPath, node::status, this::startupBlocker, this::vipBlocker));
         scheduler.every("bgp", Announcer.INTERVAL, announcer::poll);
         scheduler.loop("address-hook", hook::callIfDue);

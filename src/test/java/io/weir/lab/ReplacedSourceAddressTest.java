@@ -64,19 +64,13 @@ class ReplacedSourceAddressTest {
                             .lines()
                             .anyMatch(line -> line.matches("lb_cluster_conntrack_sync.* 1(\\.0)?")));
 
-            Path configuration = lab.file("lb1.edn");
-            Files.writeString(configuration, Files.readString(configuration).replace(OLD_SOURCE, NEW_SOURCE));
-            api(1, "POST", "reload");
-            nodes[1].awaitLine(line -> line.contains("keeping the removed address " + OLD_SOURCE));
+            replaceSourceAddress(1);
             awaitAddress(1, NEW_SOURCE);
             assertServedAfterArpFlush(connection);
 
             nodes[2].kill();
             startNode(2, NEW_SOURCE);
-            nodes[1].kill();
-            hosts[1].run("ip link set eth0 down");
-            hosts[2].run("ip address add " + VIP + "/32 dev eth0");
-            awaitAddress(2, NEW_SOURCE);
+            failOver();
             assertServedAfterArpFlush(connection);
         }
         Await.until(
@@ -84,6 +78,38 @@ class ReplacedSourceAddressTest {
                 Duration.ofMinutes(1),
                 () -> !syncAddresses(2).contains(OLD_SOURCE));
         assertThat(syncAddresses(2)).contains(NEW_SOURCE);
+    }
+
+    @Test
+    void a_backup_that_was_reloaded_first_takes_over_the_connections_that_the_master_opens_later() throws IOException {
+        hosts[1].run("ip address add " + VIP + "/32 dev eth0");
+        awaitAddress(1, OLD_SOURCE);
+        replaceSourceAddress(2);
+        nodes[2].awaitLine(line -> line.contains("released the removed address " + OLD_SOURCE), Duration.ofMinutes(1));
+
+        try (EchoClient connection = EchoClient.tcp(client, VIP, 80)) {
+            assertServedAfterArpFlush(connection);
+            nodes[2].awaitLine(line -> line.contains("keeping the removed address " + OLD_SOURCE + " again"));
+
+            failOver();
+
+            awaitAddress(2, OLD_SOURCE);
+            assertServedAfterArpFlush(connection);
+        }
+    }
+
+    private void replaceSourceAddress(int node) throws IOException {
+        Path configuration = lab.file("lb" + node + ".edn");
+        Files.writeString(configuration, Files.readString(configuration).replace(OLD_SOURCE, NEW_SOURCE));
+        api(node, "POST", "reload");
+        nodes[node].awaitLine(line -> line.contains("keeping the removed address " + OLD_SOURCE));
+    }
+
+    private void failOver() {
+        nodes[1].kill();
+        hosts[1].run("ip link set eth0 down");
+        hosts[2].run("ip address add " + VIP + "/32 dev eth0");
+        awaitAddress(2, NEW_SOURCE);
     }
 
     private void assertServedAfterArpFlush(EchoClient connection) throws IOException {

@@ -87,6 +87,12 @@ public final class SourceTable {
         return number;
     }
 
+    /** Whether {@link #number} has been called for this address since the given {@link System#nanoTime}. */
+    public synchronized boolean wasRequested(IpAddress address, long sinceNanos) {
+        Integer number = numbers.get(address);
+        return number != null && issuedAtNanos[number] - sinceNanos >= 0;
+    }
+
     private int freeNumber(IpAddress address) {
         if (numbers.size() == FlowAbi.SOURCE_VIP - 1) {
             Set<Integer> inUse = used.get();

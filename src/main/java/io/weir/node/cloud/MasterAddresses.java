@@ -31,6 +31,7 @@ public final class MasterAddresses {
     private final BooleanSupplier hasVrrpSocket;
     private final Supplier<HostAddresses> host;
     private final Supplier<Set<String>> nodeAddresses;
+    private final Supplier<Set<IpAddress>> removedSources;
     private final long startMs;
 
     /** Whether a VRRP daemon was ever seen on this host. If so, this node is assumed to have a peer. */
@@ -39,6 +40,7 @@ public final class MasterAddresses {
     /**
      * @param hasVrrpSocket whether a VRRP daemon runs on this host
      * @param nodeAddresses supplies the fixed addresses of the cluster's nodes, which never move
+     * @param removedSources supplies the removed source addresses that connections still use
      * @param startMs the time at which the node started, in milliseconds since 1970
      */
     public MasterAddresses(
@@ -46,12 +48,14 @@ public final class MasterAddresses {
             BooleanSupplier hasVrrpSocket,
             Supplier<HostAddresses> host,
             Supplier<Set<String>> nodeAddresses,
+            Supplier<Set<IpAddress>> removedSources,
             long startMs) {
         this.startMs = startMs;
         this.roles = roles;
         this.hasVrrpSocket = hasVrrpSocket;
         this.host = host;
         this.nodeAddresses = nodeAddresses;
+        this.removedSources = removedSources;
     }
 
     List<IpAddress> of(Desired desired) {
@@ -74,7 +78,12 @@ public final class MasterAddresses {
     }
 
     private List<IpAddress> select(Desired desired, boolean ownsAll) {
-        Stream<IpAddress> floating = VipFile.floatingIps(desired, nodeAddresses.get());
+        Set<String> nodes = nodeAddresses.get();
+        Stream<IpAddress> floating = Stream.concat(
+                        VipFile.floatingIps(desired, nodes),
+                        removedSources.get().stream().filter(address -> !nodes.contains(address.toString())))
+                .distinct()
+                .sorted();
         return (ownsAll ? floating : floating.filter(host.get()::has)).toList();
     }
 }

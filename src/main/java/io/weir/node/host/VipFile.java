@@ -34,14 +34,18 @@ public final class VipFile {
 
     /** @param nodes supplies the fixed addresses of the cluster's nodes, which keepalived must never move */
     public VipFile(
-            Path pinPath, Supplier<Snapshot> snapshots, Supplier<Set<String>> nodes, RetainedAddresses.FlowScan flows) {
+            Path pinPath,
+            Supplier<Snapshot> snapshots,
+            Supplier<Set<String>> nodes,
+            RetainedAddresses.FlowScan flows,
+            RetainedAddresses.PeerFlows peers) {
         this.file = RuntimeFile.VIPS.of(pinPath);
         this.snapshots = snapshots;
         this.nodes = nodes;
         List<IpAddress> previouslyListed = file.lines().stream()
                 .flatMap(line -> IpAddress.tryParse(line.split("/", 2)[0]).stream())
                 .toList();
-        this.retained = new RetainedAddresses(previouslyListed, flows, System.nanoTime());
+        this.retained = new RetainedAddresses(previouslyListed, flows, peers, System.nanoTime());
     }
 
     public void start(Scheduler scheduler) {
@@ -54,6 +58,11 @@ public final class VipFile {
         scheduler.every("vips", INTERVAL, update);
         // A separate task scans the flow table, so that a long scan does not delay a new VIP.
         scheduler.every("old-sources", INTERVAL, () -> retained.releaseUnused(System.nanoTime()));
+    }
+
+    /** Returns the source addresses that were removed from the configuration, but that connections still use. */
+    public Set<IpAddress> removedSourcesInUse() {
+        return retained.inUse();
     }
 
     private List<String> lines() {

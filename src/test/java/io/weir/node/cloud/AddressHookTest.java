@@ -32,7 +32,8 @@ class AddressHookTest {
         Desired desired = ConfigFile.parse("""
                 {:proxies [{:name "web" :listen {:address "192.0.2.80" :port 80} :default-target ["10.0.0.1:80"]}]
                  :settings {:commands {"cloud" ["/bin/sh" "%s"]} :address-hook "cloud"}}""".formatted(script), "test.edn");
-        MasterAddresses masterAddresses = new MasterAddresses(Map::of, () -> false, HostAddresses::read, Set::of, 0);
+        MasterAddresses masterAddresses =
+                new MasterAddresses(Map::of, () -> false, HostAddresses::read, Set::of, Set::of, 0);
         List<Set<IpAddress>> moves = new ArrayList<>();
         AddressHook hook = new AddressHook(() -> Optional.of(desired), masterAddresses, directory, moves::add);
         try {

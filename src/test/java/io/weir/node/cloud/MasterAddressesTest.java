@@ -23,12 +23,14 @@ class MasterAddressesTest {
 
     private Map<String, VipRole> roles = Map.of();
     private boolean isVrrpRunning;
+    private Set<IpAddress> removedSources = Set.of();
 
     private final MasterAddresses masterAddresses = new MasterAddresses(
             () -> roles,
             () -> isVrrpRunning,
             () -> new HostAddresses(Set.of(IpAddress.parse(ASSIGNED_VIP)), Map.of(), Set.of()),
             () -> Set.of("10.0.0.252"),
+            () -> removedSources,
             START_TIME);
 
     private List<String> claimedAddresses(String settings) {
@@ -57,6 +59,17 @@ class MasterAddressesTest {
         assertThat(claimedAddresses(FIFO_SETTING)).isEqualTo(ALL_ADDRESSES);
         roles = Map.of("clients", new Backup(2));
         assertThat(claimedAddresses(FIFO_SETTING)).isEmpty();
+    }
+
+    @Test
+    void the_master_also_claims_a_removed_source_address_that_connections_still_use() {
+        isVrrpRunning = true;
+        removedSources = Set.of(IpAddress.parse("10.0.0.79"), IpAddress.parse("10.0.0.252"));
+        roles = Map.of("clients", new Backup(1));
+        assertThat(claimedAddresses(FIFO_SETTING)).isEmpty();
+        roles = Map.of("clients", new Master(2));
+        assertThat(claimedAddresses(FIFO_SETTING))
+                .containsExactly("10.0.0.79", "10.0.0.81", ASSIGNED_VIP, "2001:db8::80");
     }
 
     @Test

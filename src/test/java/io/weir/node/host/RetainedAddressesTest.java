@@ -19,6 +19,9 @@ class RetainedAddressesTest {
     /** Whether a connection to {@link #VIP} uses {@link #OLD_SOURCE}. */
     private boolean isConnected = true;
 
+    /** When a peer last reported a connection that uses {@link #OLD_SOURCE}. */
+    private long reportedAt = -1;
+
     private int scans;
     private RetainedAddresses retained = start();
 
@@ -49,6 +52,39 @@ class RetainedAddressesTest {
     }
 
     @Test
+    void a_released_address_is_kept_again_while_a_peer_uses_it() {
+        isConnected = false;
+        reportedAt = 0;
+        addressesAt(0, VIP, NEW_SOURCE);
+        assertThat(addressesAt(INTERVAL, VIP, NEW_SOURCE)).containsExactly(VIP, NEW_SOURCE);
+
+        isConnected = true;
+        reportedAt = INTERVAL + 1;
+
+        assertThat(addressesAt(2 * INTERVAL, VIP, NEW_SOURCE)).contains(OLD_SOURCE);
+        assertThat(addressesAt(3 * INTERVAL, VIP, NEW_SOURCE)).contains(OLD_SOURCE);
+
+        isConnected = false;
+
+        addressesAt(4 * INTERVAL, VIP, NEW_SOURCE);
+        assertThat(addressesAt(5 * INTERVAL, VIP, NEW_SOURCE)).containsExactly(VIP, NEW_SOURCE);
+    }
+
+    @Test
+    void a_retained_address_counts_as_in_use_only_while_scans_find_its_connections() {
+        retained.update(Set.of(VIP, NEW_SOURCE), Set.of(VIP));
+        assertThat(retained.inUse()).isEmpty();
+
+        addressesAt(0, VIP, NEW_SOURCE);
+        assertThat(retained.inUse()).containsExactly(OLD_SOURCE);
+
+        isConnected = false;
+
+        addressesAt(INTERVAL, VIP, NEW_SOURCE);
+        assertThat(retained.inUse()).isEmpty();
+    }
+
+    @Test
     void a_removed_vip_is_released_at_once_and_its_connections_keep_no_source_address() {
         assertThat(addressesAt(0)).containsExactly(OLD_SOURCE);
         assertThat(addressesAt(INTERVAL)).isEmpty();
@@ -76,7 +112,8 @@ class RetainedAddressesTest {
             scans++;
             return isConnected && !ignoredVips.contains(VIP) ? Set.of(OLD_SOURCE) : Set.of();
         };
-        return new RetainedAddresses(List.of(previouslyListed), flows, 0);
+        RetainedAddresses.PeerFlows peers = (source, since) -> source.equals(OLD_SOURCE) && reportedAt >= since;
+        return new RetainedAddresses(List.of(previouslyListed), flows, peers, 0);
     }
 
     private List<IpAddress> addressesAt(long nanos, IpAddress... configured) {
