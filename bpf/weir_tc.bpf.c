@@ -2,6 +2,10 @@
 /*
  * The TC programs. Ingress handles the packets that XDP passed on. Egress translates replies that come from this host's
  * network stack.
+ *
+ * The two hooks share most of their code. So that the kernel verifies this code only once, weir_ingress contains the
+ * pipelines of both hooks. weir_egress only marks its packet as outgoing and tail-calls weir_ingress, because a TC
+ * program cannot find out at which hook it runs.
  */
 #include "balance.h"
 #include "explain.h"
@@ -203,13 +207,32 @@ static __always_inline const struct route *hook_route(void)
 	return NULL;
 }
 
+static __always_inline __u32 *egress_flag_find(void)
+{
+	return bpf_map_lookup_elem(&egress_flag, &(__u32){ 0 });
+}
+
+static __always_inline int handle_egress(hook_context *context, struct scratch *scratch)
+{
+	if (is_tracing())
+		trace_begin(context, scratch, TRACE_EGRESS);
+	return traced(context, scratch, balance(context, scratch, true));
+}
+
 SEC("tc")
 int weir_ingress(struct __sk_buff *context)
 {
 	struct scratch *scratch = scratch_find();
+	__u32 *is_egress = egress_flag_find();
 
+	if (!scratch || !is_egress)
+		return TC_ACT_UNSPEC;
+	if (*is_egress) {
+		*is_egress = false;
+		return handle_egress(context, scratch);
+	}
 	/* Skip packets from send_to_loopback(), because they are already translated. */
-	if (!scratch || (context->ifindex == LOOPBACK_INTERFACE && is_sent(context)))
+	if (context->ifindex == LOOPBACK_INTERFACE && is_sent(context))
 		return TC_ACT_UNSPEC;
 	if (is_being_split(context) && !cut_next_fragment(context))
 		return drop(REASON_REWRITE_FAILED);
@@ -236,13 +259,15 @@ int weir_wait(struct __sk_buff *context)
 SEC("tc")
 int weir_egress(struct __sk_buff *context)
 {
-	struct scratch *scratch = is_sent(context) ? NULL : scratch_find();
+	__u32 *is_egress = is_sent(context) ? NULL : egress_flag_find();
 
-	if (!scratch)
+	if (!is_egress)
 		return TC_ACT_UNSPEC;
-	if (is_tracing())
-		trace_begin(context, scratch, TRACE_EGRESS);
-	return traced(context, scratch, balance(context, scratch, true));
+	*is_egress = true;
+	bpf_tail_call(context, &tc_program, 0);
+	/* The kernel empties tc_program if its pin is removed. Dropping here would cut this host off the network. */
+	*is_egress = false;
+	return TC_ACT_UNSPEC;
 }
 
 /* Answers "weir explain". User space writes a struct question, and then runs this program with an empty frame. */

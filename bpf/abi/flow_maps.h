@@ -105,6 +105,25 @@ struct {
 	__type(value, struct waiting_line);
 } waiting_lines SEC(".maps");
 
+/* Holds weir_ingress, so that weir_egress can tail-call it. Writer: user space, before it attaches weir_egress. */
+struct {
+	__uint(type, BPF_MAP_TYPE_PROG_ARRAY);
+	__uint(max_entries, 1);
+	__type(key, __u32);
+	__type(value, __u32);
+} tc_program SEC(".maps");
+
+/*
+ * Nonzero only during that tail call, to tell weir_ingress that the packet is outgoing. The scratch memory cannot hold
+ * this flag, because its content is undefined when a packet arrives.
+ */
+struct {
+	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);
+	__uint(max_entries, 1);
+	__type(key, __u32);
+	__type(value, __u32);
+} egress_flag SEC(".maps");
+
 /*
  * Holds weir_hello, the program for SNI routing, so that other programs can tail-call it. The map is empty until an SNI
  * route is configured. Writer: user space.

@@ -228,6 +228,9 @@ static void attach(int interface, int peer)
 	check(bpf_link_create(program_of("weir_xdp"), if_nametoindex("lo"), BPF_XDP, &no_options) >= 0,
 	      "attach: weir_xdp by a link");
 	attach_tc(interface, BPF_TC_INGRESS, "weir_ingress");
+	check(!bpf_map_update_elem(bpf_map__fd(map_of("tc_program")), &(__u32){ 0 },
+				   &(int){ program_of("weir_ingress") }, BPF_ANY),
+	      "attach: weir_ingress as the tail call of weir_egress");
 	attach_tc(interface, BPF_TC_EGRESS, "weir_egress");
 	if (kernel_is_at_least(6, 6))
 		check(bpf_link_create(program_of("weir_ingress"), peer, TCX_INGRESS, &no_options) >= 0,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane;
 
+import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.Abi;
@@ -8,6 +9,7 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.attach.Detach;
+import io.weir.dataplane.host.LinkName;
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.Takeover.Step;
@@ -25,6 +27,7 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -140,6 +143,7 @@ abstract class TakeoverFixture {
             assertThat(dataplane.flowsOn(1)).as(description).isEqualTo(connections.size());
             assertThat(expiryPausedUntil()).as(description).isZero();
         }
+        assertEgressCallsTheIngressProgram(description);
         Set<Integer> earlierMaps = Set.copyOf(mapIds);
         Set<Integer> earlierPrograms = Set.copyOf(programIds);
         mapIds.clear();
@@ -150,6 +154,24 @@ abstract class TakeoverFixture {
         mapIds.addAll(earlierMaps);
         programIds.addAll(earlierPrograms);
         assertNoLeaks(usedMaps, usedPrograms);
+    }
+
+    /** Checks that each attached egress program tail-calls the ingress program that is attached beside it. */
+    private void assertEgressCallsTheIngressProgram(String description) {
+        Map<LinkName, Path> links = new PinDirectory(lab.pinPath()).links();
+        for (String name : List.of("front", "back")) {
+            try (BpfLink ingress = BpfLink.open(links.get(new LinkName(LinkName.Hook.INGRESS, name)));
+                    BpfLink egress = BpfLink.open(links.get(new LinkName(LinkName.Hook.EGRESS, name)));
+                    BpfProgram caller = BpfProgram.ofId(egress.info().programId());
+                    BpfMap called = BpfMap.open(lab.pinPath().resolve(Abi.HASH).resolve(MapShape.TC_PROGRAM))) {
+                assertThat(MapIds.usedBy(caller))
+                        .as(description)
+                        .contains(called.info().id());
+                assertThat(called.get(0).get(JAVA_INT, 0))
+                        .as(description)
+                        .isEqualTo(ingress.info().programId());
+            }
+        }
     }
 
     void exchange() throws IOException {

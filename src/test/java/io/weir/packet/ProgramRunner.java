@@ -38,6 +38,7 @@ final class ProgramRunner {
     ProgramRunner(BpfObjects objects, PacketNamespace namespace) {
         this.objects = objects;
         this.namespace = namespace;
+        objects.linkEgress();
         this.hasChecksumComplete = supportsChecksumComplete();
     }
 

@@ -298,8 +298,11 @@ public final class Attachments {
     }
 
     private void attachTc(String name, int index, TcDirection direction) {
-        String program = direction == TcDirection.INGRESS ? BpfObjects.INGRESS : BpfObjects.EGRESS;
-        tc.attach(name, index, direction, objects.program(program));
+        tc.attach(
+                name,
+                index,
+                direction,
+                direction == TcDirection.INGRESS ? objects.program(BpfObjects.INGRESS) : objects.linkEgress());
     }
 
     private static Optional<XdpMode> mode(PinDirectory pins, TcHook tc, String name, int index) {

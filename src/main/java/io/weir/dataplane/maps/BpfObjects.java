@@ -157,6 +157,15 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         }
     }
 
+    /**
+     * Returns the egress program, and stores the ingress program where the egress program calls it. Egress programs
+     * that are already attached and use these maps switch to the new code at once.
+     */
+    public BpfProgram linkEgress() {
+        program(INGRESS).putInto(map(MapShape.TC_PROGRAM), 0);
+        return program(EGRESS);
+    }
+
     private static <T> T await(CompletableFuture<T> task) {
         try {
             return task.join();

@@ -118,6 +118,7 @@ public record LoadedPrograms(
                     MapShape.PORT_INDEX,
                     MapShape.SETTINGS,
                     MapShape.EXPIRY_STATE,
+                    MapShape.TC_PROGRAM,
                     MapShape.HELLO_PROGRAM,
                     MapShape.TARGET_COUNTERS,
                     MapShape.LOADS,

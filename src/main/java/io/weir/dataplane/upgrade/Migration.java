@@ -53,6 +53,8 @@ final class Migration {
             MapShape.ANSWERS,
             MapShape.ID_GENERATOR,
             MapShape.SAVED_SYNS,
+            MapShape.TC_PROGRAM,
+            MapShape.EGRESS_FLAG,
             MapShape.HELLO_PROGRAM,
             MapShape.WAITING_LINES,
             MapShape.FRAGMENTS,

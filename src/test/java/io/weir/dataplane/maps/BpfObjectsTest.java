@@ -39,9 +39,13 @@ class BpfObjectsTest {
     @Test
     void all_bpf_programs_load_and_share_one_set_of_maps() {
         int settingsMapId = objects.map(MapShape.SETTINGS).info().id();
-        for (String program : List.of(BpfObjects.XDP, BpfObjects.INGRESS, BpfObjects.EGRESS, BpfObjects.EXPIRE)) {
+        for (String program : List.of(BpfObjects.XDP, BpfObjects.INGRESS, BpfObjects.EXPIRE)) {
             assertThat(MapIds.usedBy(objects.program(program))).as(program).contains(settingsMapId);
         }
+        assertThat(MapIds.usedBy(objects.program(BpfObjects.EGRESS)))
+                .contains(
+                        objects.map(MapShape.TC_PROGRAM).info().id(),
+                        objects.map(MapShape.EGRESS_FLAG).info().id());
         assertThat(MapIds.usedBy(objects.program(BpfObjects.FLOW_COMMANDS)))
                 .contains(objects.map(MapShape.EXPIRY_STATE).info().id());
         Abi.maps().forEach(shape -> {
