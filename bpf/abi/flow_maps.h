@@ -114,8 +114,8 @@ struct {
 } tc_program SEC(".maps");
 
 /*
- * Nonzero only during that tail call, to tell weir_ingress that the packet is outgoing. The scratch memory cannot hold
- * this flag, because its content is undefined when a packet arrives.
+ * Nonzero only during weir_egress's tail call, to tell weir_ingress that the packet is outgoing. The scratch memory
+ * cannot hold this flag, because its content is undefined when a packet arrives.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);

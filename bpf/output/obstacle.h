@@ -62,8 +62,8 @@ static __always_inline bool may_fragment(const struct packet *packet)
  * Whether the kernel would not forward this packet after translation:
  * - In full NAT, the source is a local address.
  * - In DSR, the destination is still the VIP.
- * - A local client's packet keeps its route to the VIP, so the kernel would deliver the packet to this host. If
- *   the route lookup found no next hop, the target may be on this host, so Weir does leave the packet to the kernel.
+ * - A local client's packet keeps its route to the VIP, so the kernel would deliver the packet to this host.
+ *   Exception: if the route lookup found no next hop, the target may be on this host.
  */
 static __always_inline bool must_bypass_stack(const struct packet *packet, const struct rewrite *rewrite)
 {

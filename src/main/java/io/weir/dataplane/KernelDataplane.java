@@ -238,10 +238,10 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     /**
-     * Whether a replica or a listener with this source address was written since the given {@link System#nanoTime}.
-     * Needs no scan of the flow table. Thread-safe.
+     * Whether this source address was looked up since the given {@link System#nanoTime}, for example to store or remove
+     * a replica. Needs no scan of the flow table. Thread-safe.
      */
-    public boolean hasSeenSource(IpAddress address, long sinceNanos) {
+    public boolean wasSourceRequested(IpAddress address, long sinceNanos) {
         return tables.sources().wasRequested(address, sinceNanos);
     }
 

@@ -75,7 +75,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
                 node::status,
                 this::nodeAddresses,
                 node.dataplane::sourcesInUse,
-                node.dataplane::hasSeenSource);
+                node.dataplane::wasSourceRequested);
         this.announcer = new Announcer(pinPath, node::status, this::notReadyReason);
         MasterAddresses masterAddresses = new MasterAddresses(
                 node::vipRoles,

@@ -156,7 +156,7 @@ abstract class TakeoverFixture {
         assertNoLeaks(usedMaps, usedPrograms);
     }
 
-    /** Checks that each attached egress program tail-calls the ingress program that is attached beside it. */
+    /** Checks that each egress program tail-calls the ingress program of the same interface. */
     private void assertEgressCallsTheIngressProgram(String description) {
         Map<LinkName, Path> links = new PinDirectory(lab.pinPath()).links();
         for (String name : List.of("front", "back")) {

@@ -38,7 +38,7 @@ class EgressTailCallTest extends PacketNamespaceTest {
                         .containsOnly(0);
                 script.sendRequest(script.tcp(CLIENT, VIP, ACK));
             } finally {
-                objects.linkEgress();
+                objects.prepareEgress();
             }
         });
     }

@@ -38,7 +38,7 @@ final class ProgramRunner {
     ProgramRunner(BpfObjects objects, PacketNamespace namespace) {
         this.objects = objects;
         this.namespace = namespace;
-        objects.linkEgress();
+        objects.prepareEgress();
         this.hasChecksumComplete = supportsChecksumComplete();
     }
 

@@ -302,7 +302,7 @@ public final class Attachments {
                 name,
                 index,
                 direction,
-                direction == TcDirection.INGRESS ? objects.program(BpfObjects.INGRESS) : objects.linkEgress());
+                direction == TcDirection.INGRESS ? objects.program(BpfObjects.INGRESS) : objects.prepareEgress());
     }
 
     private static Optional<XdpMode> mode(PinDirectory pins, TcHook tc, String name, int index) {

@@ -161,7 +161,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
      * Returns the egress program, and stores the ingress program where the egress program calls it. Egress programs
      * that are already attached and use these maps switch to the new code at once.
      */
-    public BpfProgram linkEgress() {
+    public BpfProgram prepareEgress() {
         program(INGRESS).putInto(map(MapShape.TC_PROGRAM), 0);
         return program(EGRESS);
     }
@@ -291,7 +291,8 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
                 BpfObject object =
                         BpfObject.open(objectName, patch.apply(files.elf(objectName, arena)), KernelTypes.FILE)) {
             programs(objectName).forEach(program -> object.program(program).autoload(program.equals(name)));
-            BpfMaps awaited = this::awaitMap; // lists the object's maps while the kernel still creates them
+            // Wait for the maps as late as possible, so that shareWith() lists the object's maps in the meantime.
+            BpfMaps awaited = this::awaitMap;
             awaited.shareWith(object);
             object.load();
             return object.program(name).loaded();

@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * Keeps a NAT source address after its removal from the configuration, until no connection uses the address. Otherwise
  * no host would answer the targets' ARP requests for the address, and the connections would hang.
  *
- * <p>A removed VIP is released at once, so that it can move to another host. Its connections hang once the
- * neighbours' ARP entries expire, so they keep no source address either.
+ * <p>A removed VIP is released at once, so that it can move to another host. Its connections soon hang, so
+ * Weir does not keep their source address either.
  */
 public final class RetainedAddresses {
 
@@ -30,16 +30,16 @@ public final class RetainedAddresses {
         Set<IpAddress> sourcesInUse(Set<IpAddress> ignoredVips);
     }
 
-    public interface PeerFlows {
-        /** Whether a peer has reported a flow with this source address since the given {@link System#nanoTime}. */
-        boolean hasReported(IpAddress source, long sinceNanos);
+    public interface SourceRequests {
+        /** False means that no replica with this source address was stored since the given {@link System#nanoTime}. */
+        boolean wasRequested(IpAddress source, long sinceNanos);
     }
 
     private final FlowScan flows;
-    private final PeerFlows peers;
+    private final SourceRequests sources;
     private final Set<IpAddress> retained = new HashSet<>();
 
-    /** The source addresses that are no longer retained, each with the start time of the scan that released it. */
+    /** The source addresses that are no longer retained, each with the start time of its last scan. */
     private final Map<IpAddress, Long> released = new HashMap<>();
 
     /** All addresses that were configured earlier, but are not now. */
@@ -52,10 +52,10 @@ public final class RetainedAddresses {
     private long nextScanNanos;
 
     /** @param previouslyListed the addresses of the previous process, any of which may have been a source address */
-    RetainedAddresses(Collection<IpAddress> previouslyListed, FlowScan flows, PeerFlows peers, long nowNanos) {
+    RetainedAddresses(Collection<IpAddress> previouslyListed, FlowScan flows, SourceRequests sources, long nowNanos) {
         this.configured = Set.copyOf(previouslyListed);
         this.flows = flows;
-        this.peers = peers;
+        this.sources = sources;
         this.nextScanNanos = nowNanos;
     }
 
@@ -74,23 +74,11 @@ public final class RetainedAddresses {
         removed.removeAll(addresses);
         retained.removeAll(addresses);
         released.keySet().removeAll(addresses);
-        retainSourcesOfPeers();
         configured = Set.copyOf(addresses);
         configuredVips = Set.copyOf(vips);
         Set<IpAddress> all = new TreeSet<>(addresses);
         all.addAll(retained);
         return List.copyOf(all);
-    }
-
-    /** A peer that has not been reloaded yet can open connections from an address that this node has released. */
-    private void retainSourcesOfPeers() {
-        released.forEach((address, releasedAt) -> {
-            if (peers.hasReported(address, releasedAt)) {
-                retained.add(address);
-                LOG.info("keeping the removed address {} again, because a peer still uses it", address);
-            }
-        });
-        released.keySet().removeAll(retained);
     }
 
     /** Returns the retained addresses that connections used at the last scan. */
@@ -99,34 +87,49 @@ public final class RetainedAddresses {
     }
 
     /**
-     * Releases the addresses that two scans in a row have found unused. One scan could miss a connection that a peer
-     * has not replicated yet. Call this periodically, from one thread.
+     * Scans the flow table if a removed address may be in use. Call this periodically, from one thread.
+     *
+     * <p>An address is released when two scans in a row have found it unused. One scan could miss a connection that a
+     * peer has not replicated yet. A released address is retained again if a scan finds it in use, because a peer that
+     * has not been reloaded can still open connections from the address.
      */
-    void releaseUnused(long nowNanos) {
+    void scanIfDue(long nowNanos) {
         if (nowNanos - nextScanNanos < 0) {
             return;
         }
-        Set<IpAddress> unused;
+        Set<IpAddress> candidates;
         Set<IpAddress> ignoredVips;
         synchronized (this) {
-            unused = new HashSet<>(retained);
+            candidates = new HashSet<>(retained);
+            released.forEach((address, scannedAt) -> {
+                if (sources.wasRequested(address, scannedAt)) {
+                    candidates.add(address);
+                }
+            });
             ignoredVips = Set.copyOf(removed);
         }
-        Set<IpAddress> used = new HashSet<>(unused);
-        if (!unused.isEmpty()) {
+        Set<IpAddress> used = new HashSet<>(candidates);
+        if (!candidates.isEmpty()) {
             nextScanNanos = nowNanos + SCAN_INTERVAL.toNanos();
-            unused.removeAll(flows.sourcesInUse(ignoredVips));
-            unused.stream().filter(unusedAtLastScan::contains).forEach(address -> release(address, nowNanos));
+            used.retainAll(flows.sourcesInUse(ignoredVips));
         }
-        used.removeAll(unused);
+        candidates.forEach(address -> recordScan(address, used.contains(address), nowNanos));
+        candidates.removeAll(used);
+        unusedAtLastScan = candidates;
         usedAtLastScan = Set.copyOf(used);
-        unusedAtLastScan = unused;
     }
 
-    private synchronized void release(IpAddress address, long scanStartNanos) {
-        if (retained.remove(address)) {
+    private synchronized void recordScan(IpAddress address, boolean isUsed, long scanStartNanos) {
+        if (isUsed) {
+            if (released.remove(address) != null) {
+                retained.add(address);
+                LOG.info("keeping the removed address {} again, because a peer still uses it", address);
+            }
+        } else if (unusedAtLastScan.contains(address) && retained.remove(address)) {
             released.put(address, scanStartNanos);
             LOG.info("released the removed address {}", address);
+        } else {
+            released.replace(address, scanStartNanos);
         }
     }
 }

@@ -38,14 +38,14 @@ public final class VipFile {
             Supplier<Snapshot> snapshots,
             Supplier<Set<String>> nodes,
             RetainedAddresses.FlowScan flows,
-            RetainedAddresses.PeerFlows peers) {
+            RetainedAddresses.SourceRequests sources) {
         this.file = RuntimeFile.VIPS.of(pinPath);
         this.snapshots = snapshots;
         this.nodes = nodes;
         List<IpAddress> previouslyListed = file.lines().stream()
                 .flatMap(line -> IpAddress.tryParse(line.split("/", 2)[0]).stream())
                 .toList();
-        this.retained = new RetainedAddresses(previouslyListed, flows, peers, System.nanoTime());
+        this.retained = new RetainedAddresses(previouslyListed, flows, sources, System.nanoTime());
     }
 
     public void start(Scheduler scheduler) {
@@ -57,7 +57,7 @@ public final class VipFile {
         }
         scheduler.every("vips", INTERVAL, update);
         // A separate task scans the flow table, so that a long scan does not delay a new VIP.
-        scheduler.every("old-sources", INTERVAL, () -> retained.releaseUnused(System.nanoTime()));
+        scheduler.every("old-sources", INTERVAL, () -> retained.scanIfDue(System.nanoTime()));
     }
 
     /** Returns the source addresses that were removed from the configuration, but that connections still use. */

@@ -71,6 +71,20 @@ class RetainedAddressesTest {
     }
 
     @Test
+    void a_late_report_of_a_removed_vips_connection_does_not_bring_its_source_address_back() {
+        addressesAt(0);
+        assertThat(addressesAt(INTERVAL)).isEmpty();
+
+        reportedAt = INTERVAL + 1;
+
+        assertThat(addressesAt(2 * INTERVAL)).isEmpty();
+        assertThat(addressesAt(3 * INTERVAL)).isEmpty();
+        assertThat(scans)
+                .as("two scans for the release, and one for the report")
+                .isEqualTo(3);
+    }
+
+    @Test
     void a_retained_address_counts_as_in_use_only_while_scans_find_its_connections() {
         retained.update(Set.of(VIP, NEW_SOURCE), Set.of(VIP));
         assertThat(retained.inUse()).isEmpty();
@@ -112,15 +126,15 @@ class RetainedAddressesTest {
             scans++;
             return isConnected && !ignoredVips.contains(VIP) ? Set.of(OLD_SOURCE) : Set.of();
         };
-        RetainedAddresses.PeerFlows peers = (source, since) -> source.equals(OLD_SOURCE) && reportedAt >= since;
-        return new RetainedAddresses(List.of(previouslyListed), flows, peers, 0);
+        RetainedAddresses.SourceRequests sources = (source, since) -> source.equals(OLD_SOURCE) && reportedAt >= since;
+        return new RetainedAddresses(List.of(previouslyListed), flows, sources, 0);
     }
 
     private List<IpAddress> addressesAt(long nanos, IpAddress... configured) {
         Set<IpAddress> addresses = Set.of(configured);
         Set<IpAddress> vips = addresses.contains(VIP) ? Set.of(VIP) : Set.of();
         retained.update(addresses, vips);
-        retained.releaseUnused(nanos);
+        retained.scanIfDue(nanos);
         return retained.update(addresses, vips);
     }
 }
