@@ -23,6 +23,7 @@ enum fast_result {
 	 */
 	FAST_FLOW_GONE = -5,
 	FAST_REFUSE = -6, /* the slow path must refuse and report the new flow; scratch->reason holds the reason */
+	FAST_DEFER = -7, /* only the TC program can open this flow */
 };
 
 /* Whether the packet can use its cached next hop. For a reply, copies the hop to *to_client. */

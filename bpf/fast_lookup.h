@@ -6,6 +6,7 @@
 #ifndef WEIR_FAST_LOOKUP_H
 #define WEIR_FAST_LOOKUP_H
 
+#include "flow/reply_cache.h"
 #include "hook/xdp.h"
 
 /* Reads the header fields from the frame again. This is faster than saving them on the stack across a map lookup. */
@@ -42,14 +43,24 @@ static __always_inline bool same_ipv6(const __be32 *stored, const struct in6_add
 	return word_at(stored, 0) == word_at(received, 0) && word_at(stored, 8) == word_at(received, 8);
 }
 
+/* Like address_word(), for an IPv6 address in a frame. It needs fewer registers, because it makes only two loads. */
+static __always_inline __be32 ipv6_word(const struct in6_addr *address)
+{
+	const __u64 halves = word_at(address, 0) ^ word_at(address, 8);
+
+	return halves ^ halves >> 32;
+}
+
 static __always_inline struct short_key short_key_of(struct packet *packet, const void *frame, enum direction direction)
 {
 	const struct flow_key *key = &packet->key;
+	const struct ipv6hdr *ip = frame + ETH_HLEN;
+	const bool v4 = packet->family == FAMILY_V4;
 	__u64 source, destination, kind;
 
 	reread(packet, frame);
-	source = address_word(key->source) | (__u64)key->source_port << 32;
-	destination = address_word(key->destination) | (__u64)key->destination_port << 32;
+	source = (v4 ? key->source[0] : ipv6_word(&ip->saddr)) | (__u64)key->source_port << 32;
+	destination = (v4 ? key->destination[0] : ipv6_word(&ip->daddr)) | (__u64)key->destination_port << 32;
 	kind = (__u64)(key->protocol | packet->family << 8) << 48;
 	return direction == DIRECTION_FORWARD ? (struct short_key){ .client = source, .end = destination | kind } :
 						(struct short_key){ .client = destination, .end = source | kind };
@@ -133,35 +144,93 @@ static __always_inline bool is_full_nat_reply_of(const struct flow *flow, struct
 		return false;
 	reread(packet, frame);
 	key = port_key_of_reply(packet->family, &packet->key);
+	if (packet->family == FAMILY_V6)
+		key.target = flow->address; /* the full address has matched, so skip the comparison of its hash */
 	return has_ports(flow, &key);
+}
+
+/* Like find_by_id(), but for a target's reply in full NAT mode. "id" may be any number. */
+static __always_inline bool find_full_nat_by_id(struct found_flow *found, __u32 id, struct packet *packet,
+						const void *frame)
+{
+	struct flow *flow = flow_at(id);
+
+	found->id = id;
+	if (unlikely(!flow || id % (1 << WAY_BITS) >= FLOW_WAYS))
+		return false;
+	if (packet->family == FAMILY_V6)
+		(void)READ_ONCE(flow[1].client); /* loads the record's second cache line in parallel */
+	found->word = flow_word(flow);
+	found->flow = load_after(found->word, flow);
+	return likely(is_full_nat_reply_of(found->flow, packet, frame));
+}
+
+/* Returns the key for finding a full NAT reply's flow. "family" must be a constant. */
+static __always_inline struct port_key port_key_of_frame(const void *frame, enum family family)
+{
+	const struct ipv6hdr *ip = frame + ETH_HLEN;
+	struct packet packet = { .family = family };
+	struct port_key key;
+
+	reread(&packet, frame);
+	key = port_key_of_reply(family, &packet.key);
+	if (family == FAMILY_V6) {
+		key.target = ipv6_word(&ip->saddr);
+		key.source = ipv6_word(&ip->daddr);
+	}
+	return key;
+}
+
+/* The body of handle_reply_cache_miss(). "family" must be a constant. */
+static __always_inline int handle_reply_cache_miss_inline(hook_context *context, enum family family)
+{
+	const struct settings *settings = settings_find();
+	const void *frame = frame_of(context, family);
+	struct packet packet = { .family = family };
+	const struct flow_bucket *bucket;
+	struct port_key key;
+	__u32 id;
+
+	if (!frame)
+		return NO_FLOW;
+	key = port_key_of_frame(frame, family);
+	id = port_guess(settings, &key);
+	bucket = bucket_of(id);
+	reread(&packet, frame);
+	if (bucket && packet.tcp_flags & TCP_SYN)
+		bucket_prefetch(bucket, id, family); /* accept_first_reply() will use the bucket */
+	/* port_guess() returns 0 for an unused port. Packets to such ports must not evict real flows. */
+	if (bucket && id)
+		reply_cache_store(settings, &key, id);
+	return id;
+}
+
+/* Looks up a reply's probable flow in the port index, and adds that flow to the reply cache. Returns the flow's id. */
+__noinline int handle_reply_cache_miss(hook_context *context, __u32 family)
+{
+	return family == FAMILY_V4 ? handle_reply_cache_miss_inline(context, FAMILY_V4) :
+				     handle_reply_cache_miss_inline(context, FAMILY_V6);
 }
 
 /*
  * Like find_by_client(), but for a target's reply in full NAT mode. The reply is addressed to the source port that Weir
  * chose for the flow, so the flow is looked up by that port.
  */
-static __always_inline bool find_by_port(struct found_flow *found, struct packet *packet, const void *frame,
-					 const struct settings *settings)
+static __always_inline bool find_by_port(struct found_flow *found, hook_context *context, struct packet *packet,
+					 const void *frame, const struct settings *settings)
 {
-	struct flow_bucket *bucket;
+	void *cache = reply_cache_find();
 	struct port_key key;
-	struct flow *flow;
 
-	reread(packet, frame);
-	key = port_key_of_reply(packet->family, &packet->key);
-	found->id = port_guess(settings, &key);
-	bucket = bucket_of(found->id);
-	if (unlikely(!bucket))
+	if (!cache)
 		return false;
-	flow = &bucket->flows[way_of(found->id)];
-	reread(packet, frame);
-	if (unlikely(packet->tcp_flags & TCP_SYN))
-		bucket_prefetch(bucket, found->id, packet->family); /* accept_first_reply() will use the bucket */
-	if (packet->family == FAMILY_V6)
-		(void)READ_ONCE(flow[1].client); /* loads the record's second cache line in parallel */
-	found->word = flow_word(flow);
-	found->flow = load_after(found->word, flow);
-	return likely(state_of(found->word) != FLOW_NONE && is_full_nat_reply_of(found->flow, packet, frame));
+	key = port_key_of_frame(frame, packet->family);
+	/* A cached flow that is not established may have lost its port to a newer flow. */
+	if (likely(find_full_nat_by_id(found, reply_cache_guess(cache, settings, &key), packet, frame)) &&
+	    likely(state_of(found->word) == FLOW_ESTABLISHED))
+		return true;
+	return find_full_nat_by_id(found, handle_reply_cache_miss(context, packet->family), packet, frame) &&
+	       state_of(found->word) != FLOW_NONE;
 }
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Creates the flow for a SYN or a UDP flow's first datagram in the XDP fast path. Special cases, such as SNI routes or
- * the PROXY protocol, are left to the slow path.
+ * Creates the flow for a SYN or a UDP flow's first datagram in the XDP fast path. Special cases, such as SNI routes,
+ * are left to the slow path.
  */
 #ifndef WEIR_FAST_NEW_FLOW_H
 #define WEIR_FAST_NEW_FLOW_H
@@ -123,6 +123,9 @@ __noinline int create_flow(hook_context *context, __u32 family)
 	    (service->flags & SERVICE_DSR && is_for_own_server_inline(context, packet)) ||
 	    select_target(packet, service, settings, &scratch->choice, &index))
 		return SLOW_PATH;
+	/* Defer only now, so that XDP still drops a flood from denied clients. */
+	if (mode_sends_header(service) && !is_udp(packet))
+		return FAST_DEFER;
 	target = target_at(index);
 	counters = reachable_target(packet, index, settings);
 	if (!counters || !mode_reaches(service->flags, target, packet->family) ||

@@ -10,6 +10,9 @@
  * Any step can give up, and leave the rest of the work to the slow path. This is safe even if the
  * fast path has already updated the flow: to the slow path, the packet just looks like a retransmission.
  *
+ * Only TC can send a PROXY header. Packets of such a handshake go straight to TC, because the slow path would only
+ * repeat the lookup and then defer them.
+ *
  * For speed, steps 1 and 3 are inlined for each address family and direction. Inlining keeps the variables in
  * registers, and saves about 15 ns per call on CPUs that need return thunks against Spectre.
  *
@@ -55,6 +58,23 @@ static __always_inline bool is_for_xdp(hook_context *context, struct packet *pac
 	return !may_be_partial || likely(!has_partial_checksum(packet, frame));
 }
 
+/*
+ * Like is_for_xdp(), for a reply whose flow was not found. If this were inlined, clang would merge it with the check of
+ * found replies, and copy the unset fields of struct found_flow between registers. The verifier refuses that.
+ */
+__noinline bool is_for_slow_path(hook_context *context, __u32 family, bool may_be_partial)
+{
+	struct packet v4 = { .family = FAMILY_V4 }, v6 = { .family = FAMILY_V6 };
+	const void *frame;
+
+	if (family == FAMILY_V4) {
+		frame = frame_of(context, FAMILY_V4);
+		return frame && is_for_xdp(context, &v4, frame, may_be_partial, settings_find());
+	}
+	frame = frame_of(context, FAMILY_V6);
+	return frame && is_for_xdp(context, &v6, frame, may_be_partial, settings_find());
+}
+
 /* Whether a record belongs to an established flow that has no flags set. "word" is the record's first 8 bytes. */
 static __always_inline bool is_established_without_flags(__u64 word)
 {
@@ -93,7 +113,8 @@ static __always_inline int forward_request(hook_context *context, struct packet 
 			/* accept_final_ack() needs the bucket's header, so let it load during the checks below. */
 			if (bucket)
 				bucket_prefetch_header(bucket);
-			if (!is_for_xdp(context, packet, frame, may_be_partial, settings))
+			if (!is_for_xdp(context, packet, frame, may_be_partial, settings) ||
+			    mode_header_is_pending(found.flow))
 				return XDP_PASS;
 			if (!is_in(IN_HANDSHAKE, state_of(found.word)) ||
 			    !accept_final_ack(context, found.id, found.word, packet->family))
@@ -107,7 +128,7 @@ static __always_inline int forward_request(hook_context *context, struct packet 
 			return XDP_PASS;
 		result = is_syn(packet) || is_udp(packet) ? create_flow(context, packet->family) : SLOW_PATH;
 		if (result < 0)
-			return result;
+			return result == FAST_DEFER ? XDP_PASS : result;
 		if (!find_by_id(&found, result, packet, frame, DIRECTION_FORWARD) ||
 		    !is_in(STATE(FLOW_SYN_SENT) | STATE(FLOW_UDP_NEW), state_of(found.word)))
 			return SLOW_PATH;
@@ -119,14 +140,14 @@ static __always_inline int forward_request(hook_context *context, struct packet 
  * Finds the flow of a target's packet. Returns false for a FIN or an RST, which the slow path must handle. Set
  * "may_be_full_nat" if the packet could be addressed to one of Weir's NAT source addresses.
  */
-static __always_inline bool find_reply(struct found_flow *found, struct packet *packet, const void *frame,
-				       bool may_be_full_nat, const struct settings *settings)
+static __always_inline bool find_reply(struct found_flow *found, hook_context *context, struct packet *packet,
+				       const void *frame, bool may_be_full_nat, const struct settings *settings)
 {
 	reread(packet, frame);
 	if (unlikely(packet->tcp_flags & TCP_SYN_FIN_RST) &&
 	    (packet->tcp_flags & (TCP_SYN_FIN_RST | TCP_ACK)) != (TCP_SYN | TCP_ACK))
 		return false;
-	return (may_be_full_nat && likely(find_by_port(found, packet, frame, settings))) ||
+	return (may_be_full_nat && likely(find_by_port(found, context, packet, frame, settings))) ||
 	       likely(find_by_client(found, packet, frame, DIRECTION_REPLY, settings));
 }
 
@@ -136,14 +157,16 @@ static __always_inline int forward_reply(hook_context *context, struct packet *p
 {
 	struct found_flow found;
 
-	if (!find_reply(&found, packet, frame, may_be_full_nat, settings))
-		return is_for_xdp(context, packet, frame, may_be_partial, settings) ? SLOW_PATH : XDP_PASS;
+	if (!find_reply(&found, context, packet, frame, may_be_full_nat, settings))
+		return is_for_slow_path(context, packet->family, may_be_partial) ? SLOW_PATH : XDP_PASS;
 	if (!is_for_xdp(context, packet, frame, may_be_partial, settings))
 		return XDP_PASS;
 	reread(packet, frame);
 	if (unlikely(packet->tcp_flags & TCP_SYN) || unlikely(!is_established_without_flags(found.word))) {
 		const bool is_first_reply = packet->tcp_flags & TCP_SYN || state_of(found.word) == FLOW_UDP_NEW;
 
+		if (mode_header_is_pending(found.flow))
+			return XDP_PASS;
 		if (!is_first_reply || !accept_first_reply(context, found.id, found.word, packet->family))
 			return SLOW_PATH;
 	}
@@ -171,8 +194,7 @@ static __always_inline int fast_path(hook_context *context, void *frame, enum fa
 		return forward_request(context, &packet, frame, may_be_partial, settings);
 	reread(&packet, frame);
 	if (from_target_port(&packet.key))
-		return forward_reply(context, &packet, frame, may_be_partial, may_be_ours && settings->port_sets,
-				     settings);
+		return forward_reply(context, &packet, frame, may_be_partial, may_be_ours, settings);
 	return XDP_PASS;
 }
 

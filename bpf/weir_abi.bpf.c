@@ -107,6 +107,7 @@ struct abi {
 	enum order_result order_result;
 	enum hello_outcome hello_outcome;
 	enum source_number source_number;
+	enum reply_cache_size reply_cache_size;
 	enum failure_kind failure_kind;
 	enum budget_number budget_number;
 	enum trace_hook trace_hook;

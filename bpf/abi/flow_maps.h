@@ -41,6 +41,25 @@ struct {
 		});
 } port_index SEC(".maps");
 
+/*
+ * Caches lookups in port_index; see flow/reply_cache.h. User space creates both inner maps together.
+ *
+ * The inner map has a fixed size, because the kernel does not inline lookups in a map with BPF_F_INNER_MAP.
+ */
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY_OF_MAPS);
+	__uint(max_entries, 1);
+	__type(key, __u32);
+	__type(value, __u32);
+	__array(
+		values, struct {
+			__uint(type, BPF_MAP_TYPE_ARRAY);
+			__uint(max_entries, REPLY_CACHE_ELEMENTS);
+			__uint(key_size, sizeof(__u32));
+			__uint(value_size, sizeof(__u64));
+		});
+} reply_cache SEC(".maps");
+
 /* The source addresses for NAT and tunnels. Flows, listeners and targets refer to them by index. Writer: user space. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

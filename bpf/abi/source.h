@@ -44,6 +44,11 @@ struct port_set {
 };
 WEIR_ASSERT_SIZE(struct port_set, 128);
 
+enum reply_cache_size {
+	/* 6 MiB, with two flows per element. A larger reply cache would no longer stay in the CPU's caches. */
+	REPLY_CACHE_ELEMENTS = 786432,
+};
+
 /*
  * The key for finding a full NAT flow from a target's reply. An IPv6 address is shortened to 32 bits by XORing its four
  * words.

@@ -26,14 +26,20 @@ static __always_inline bool mode_is_plain_listener(const struct service *service
 				   SERVICE_PROXY_V2));
 }
 
-/* Whether the fast path can create this listener's flows. It supports only the flags listed here. */
+/* Whether the fast path can select this listener's targets. It supports only the flags listed here. */
 static __always_inline bool mode_allows_fast_path(const struct service *service)
 {
 	return !(service->flags &
 		 ~(SERVICE_ROUTES | SERVICE_PERSISTENT | SERVICE_HAS_VIP | SERVICE_SAME_PORT | SERVICE_REJECT |
 		   SERVICE_REJECT_UNNAMED | SERVICE_FULL_NAT | SERVICE_DSR | SERVICE_TUNNEL | SERVICE_LOCAL |
 		   SERVICE_ROUND_ROBIN | SERVICE_LEAST | SERVICE_STORED | SERVICE_ACCESS | SERVICE_PER_DATAGRAM |
-		   SERVICE_LOCAL_CLIENTS | SERVICE_HAIRPIN));
+		   SERVICE_LOCAL_CLIENTS | SERVICE_HAIRPIN | SERVICE_PROXY_V1 | SERVICE_PROXY_V2));
+}
+
+/* Whether this listener's TCP connections begin with a PROXY header. */
+static __always_inline bool mode_sends_header(const struct service *service)
+{
+	return service->flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2);
 }
 
 /*

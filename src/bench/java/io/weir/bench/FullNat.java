@@ -2,8 +2,7 @@
 package io.weir.bench;
 
 import io.weir.dataplane.abi.FlowAbi;
-import io.weir.dataplane.abi.Sizes;
-import io.weir.dataplane.maps.PortIndex;
+import io.weir.linux.bpf.BpfLink;
 import io.weir.stats.Reason;
 import io.weir.testing.BackgroundProcess;
 import io.weir.testing.Leftovers;
@@ -25,9 +24,13 @@ final class FullNat implements Part {
     private static final int NAT_PROGRAM = 1;
     private static final int FULL_PROGRAM = 2;
 
+    /** The part of the reply cache that one source address uses for one target: a flow id for each port. */
+    private static final int CACHE_BYTES_PER_SOURCE = Integer.BYTES << 16;
+
     private static final String NAT = "nat";
     private static final String FULL = "full NAT";
     private static final String DIRECT = "direct";
+    private static final String PASS = "XDP passing";
     private static final String WEIR = "weir XDP";
     private static final String WEIR_TC = "weir TC";
     private static final String HAPROXY = "HAProxy";
@@ -75,6 +78,10 @@ final class FullNat implements Part {
             driver.install(FULL_PROGRAM, full.xdp());
             nat.installFlows(addresses, CONNECTIONS, driver.jiffies());
             full.installTranslatedFlows(addresses, CONNECTIONS, driver.jiffies());
+            // In real traffic, each flow's SYN-ACK fills the reply cache. These flows had no handshake.
+            Driver.Plan replies = Driver.Plan.of(
+                    addresses.translated(), Packets.Direction.TO_CLIENT.step(addresses.translated()), CONNECTIONS);
+            driver.run(replies, FULL_PROGRAM, 4 * CONNECTIONS, Packets.XDP_REDIRECT);
             for (Packets.Direction direction : List.of(Packets.Direction.TO_TARGET, Packets.Direction.TO_CLIENT)) {
                 boolean isReply = direction == Packets.Direction.TO_CLIENT;
                 for (int flows : List.of(1, 1 << 10, 1 << 17, 1 << 20)) {
@@ -110,30 +117,29 @@ final class FullNat implements Part {
         }
     }
 
-    /** Describes the ratio that a reply would have if full NAT added nothing but one read of the source port index. */
+    /** Describes the ratio that a reply would have if full NAT added nothing but one read of the reply cache. */
     private static String memoryLimit(Row replies, int flows) {
-        Sizes sizes = new Sizes(CONNECTIONS);
-        int tableBytes = sizes.buckets() * FlowAbi.FlowBucket.LAYOUT.size();
-        int indexBytes = sizes.portBuckets() * PortIndex.SET_BYTES;
-        // The two tables compete for the CPU's caches and TLB, so the index also slows the read of the flow.
-        double nanos = 2 * MemoryLatency.bpfArrayReadNanos(tableBytes + indexBytes, 2 * flows)
-                - MemoryLatency.bpfArrayReadNanos(tableBytes, flows);
-        return "a second memory read adds " + Numbers.format(nanos) + " ns, which alone gives "
-                + Numbers.format(1 + nanos / replies.median(NAT));
+        int sources = Math.ceilDiv(flows, 1 << Addresses.PORT_BITS);
+        int bytes = Math.min(sources * CACHE_BYTES_PER_SOURCE, FlowAbi.REPLY_CACHE_ELEMENTS * Long.BYTES);
+        return MemoryLatency.describeExtraRead(bytes, flows, replies.median(NAT));
     }
 
     private static Samples portIndexBytesPerFlow(WeirTables tables) throws IOException {
         return new Samples(tables.portIndexMegabytes() * (1 << 20) / CONNECTIONS);
     }
 
-    private static void measureRequests(Effort effort, Consumer<Row> rows) throws IOException {
+    private static void measureRequests(Effort effort, Consumer<Row> rows) throws Exception {
         Path directory = Files.createTempDirectory(Leftovers.ownName(Bench.NAME) + "-full-nat");
         try (Site site = new Site()) {
             Site.Lane direct = site.addLane("direct");
+            Site.Lane pass = site.addLane("pass");
             Site.Lane xdp = site.addLane("native");
             Site.Lane tc = site.addLane("tc");
             Site.Lane proxied = site.addLane("haproxy");
-            try (WeirProcess _ = startWeir(site, xdp);
+            try (Generator generator = new Generator();
+                    BpfLink _ = Http.attachXdpPass(site, pass, generator, Router.CLIENT_SIDE);
+                    BpfLink _ = Http.attachXdpPass(site, pass, generator, Router.SERVER_SIDE);
+                    WeirProcess _ = startWeir(site, xdp);
                     WeirProcess _ = startWeir(site, tc);
                     BackgroundProcess nginx =
                             BackgroundProcess.start(site.path(Site.BACKEND), Http.nginxCommand(directory));
@@ -141,6 +147,7 @@ final class FullNat implements Part {
                             BackgroundProcess.start(site.path(proxied.role()), haproxyCommand(directory, proxied))) {
                 Map<String, String> hosts = new TreeMap<>(Map.of(
                         DIRECT, direct.backend(), WEIR, xdp.vip(), WEIR_TC, tc.vip(), HAPROXY, proxied.gateway()));
+                hosts.put(PASS, pass.backend());
                 hosts.values().forEach(address -> Http.awaitService(site, address, Http.HTTP_PORT));
                 WrkLoad load = new WrkLoad(site, List.of(nginx, haproxy));
 
@@ -152,20 +159,22 @@ final class FullNat implements Part {
                 rows.accept(keepAlive
                         .withGoal(Goal.atLeast("weir XDP / direct", keepAlive.ratio(WEIR, DIRECT), 0.95))
                         .withGoal(Goal.atLeast("weir XDP / HAProxy", keepAlive.ratio(WEIR, HAPROXY), 1.5)));
-                // The load balancers add a PROXY header, so they use the server port that expects one. The "direct"
-                // baseline has no load balancer and thus no header, so it uses the plain HTTP port.
+                // The load balancers add a PROXY header, so they use the server port that expects one. The two
+                // baselines have no load balancer and thus no header, so they use the plain HTTP port.
+                List<String> baselines = List.of(direct.backend(), pass.backend());
                 Row newConnections = measureRates(
                         "new connection with a header for each request",
                         hosts,
                         effort,
                         address -> load.run(
                                 address,
-                                address.equals(direct.backend()) ? Http.HTTP_PORT : Http.PROXY_PROTOCOL_PORT,
+                                baselines.contains(address) ? Http.HTTP_PORT : Http.PROXY_PROTOCOL_PORT,
                                 effort.loadSeconds(),
                                 "-H 'Connection: close'"));
                 rows.accept(newConnections
                         .withGoal(Goal.atLeast("weir XDP / HAProxy", newConnections.ratio(WEIR, HAPROXY), 1.5))
-                        .withNote("direct / HAProxy " + Numbers.format(newConnections.ratio(DIRECT, HAPROXY))));
+                        .withNote("direct / HAProxy " + Numbers.format(newConnections.ratio(DIRECT, HAPROXY))
+                                + ", XDP passing / HAProxy " + Numbers.format(newConnections.ratio(PASS, HAPROXY))));
             }
         } finally {
             Http.deleteRecursively(directory);

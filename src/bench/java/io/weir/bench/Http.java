@@ -113,10 +113,14 @@ final class Http implements Part {
         Generator generator = new Generator();
         resources.add(generator);
         for (String side : List.of(Router.CLIENT_SIDE, Router.SERVER_SIDE)) {
-            BpfLink link = NetworkNamespace.run(site.path(lane.role()), () -> generator.attach("pass", side));
-            resources.add(link);
+            resources.add(attachXdpPass(site, lane, generator, side));
         }
         contenders.put(PASS, new Contender(lane, lane.backend(), HTTP_PORT, lane.backend(), IPERF_PORT));
+    }
+
+    /** Attaches an XDP program that passes all packets to one interface of the lane's router. */
+    static BpfLink attachXdpPass(Site site, Lane lane, Generator generator, String side) throws Exception {
+        return NetworkNamespace.run(site.path(lane.role()), () -> generator.attach("pass", side));
     }
 
     private static void addWeir(

@@ -202,10 +202,14 @@ final class WeirTables implements AutoCloseable {
         }
     }
 
-    /** Returns the kernel memory that the BPF map of NAT source ports uses, in megabytes. */
+    /** Returns the kernel memory of the index of NAT source ports and of its cache, in megabytes. */
     double portIndexMegabytes() throws IOException {
+        return innerMapMegabytes(MapShape.PORT_INDEX) + innerMapMegabytes(MapShape.REPLY_CACHE);
+    }
+
+    private double innerMapMegabytes(String outerMap) throws IOException {
         MemorySegment id = intSegment(0);
-        if (!map(MapShape.PORT_INDEX).lookup(intSegment(0), id)) {
+        if (!map(outerMap).lookup(intSegment(0), id)) {
             return 0;
         }
         try (BpfMap index = MapIds.open(id.get(JAVA_INT, 0))) {

@@ -216,6 +216,10 @@ final class FastPathRows {
         assertThat(verdict).isEqualTo(Hook.Verdict.PASSED);
     }
 
+    private static void assertPassesWithoutSlowPath(PacketScript script, Side side, Packet packet) {
+        assertFast(script, () -> assertThat(xdpVerdict(script, side, packet)).isEqualTo(Hook.Verdict.PASSED));
+    }
+
     private static Hook.Verdict xdpVerdict(PacketScript script, Side side, Packet packet) {
         return Hook.XDP.verdict(
                 script.path().runProgram(Hook.XDP, side, packet.frame(), 0).action());
@@ -265,6 +269,17 @@ final class FastPathRows {
                     last.confirming(TARGET).sent(script.forwarded(ack));
                     assertInvalidCopiesPass(script, Side.CLIENTS, ack);
                     assertInvalidCopiesPass(script, Side.SERVERS, script.tcp(TARGET, CLIENT, ACK));
+                }),
+                row("passes the handshake of a PROXY protocol connection straight to TC", script -> {
+                    var connection = ProxyProtocolRows.ProxiedConnection.v2(script);
+                    assertPassesWithoutSlowPath(script, Side.CLIENTS, script.syn(CLIENT, VIP));
+                    connection.sendSyn();
+                    assertPassesWithoutSlowPath(script, Side.SERVERS, script.synAck(TARGET, CLIENT));
+                    connection.sendSynAck();
+                    assertPassesWithoutSlowPath(script, Side.CLIENTS, script.tcp(CLIENT, VIP, ACK));
+                    connection.expectHeader(ACK, ProxyProtocolRows.EMPTY);
+                    assertPassesWithoutSlowPath(script, Side.SERVERS, script.tcp(TARGET, CLIENT, ACK));
+                    connection.acknowledgeHeader();
                 }),
                 row("leaves invalid frames for a :per-datagram listener to TC", script -> {
                     PoolRows.setPool(script, PerDatagramRows.ROUND_ROBIN, TARGET);
@@ -322,7 +337,7 @@ final class FastPathRows {
         }
     }
 
-    private static void assertFast(PacketScript script, Runnable packets) {
+    static void assertFast(PacketScript script, Runnable packets) {
         assertThat(usesSlowPath(script, packets))
                 .as("a packet took the slow path")
                 .isFalse();

@@ -13,6 +13,7 @@ final class Rows {
                         HandshakeRows.all(),
                         FlowRows.all(),
                         FastPathRows.all(),
+                        ReplyCacheRows.all(),
                         ClosingRows.all(),
                         FullTableRows.all(),
                         UnavailableTargetRows.all(),

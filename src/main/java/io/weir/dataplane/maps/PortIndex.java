@@ -3,6 +3,7 @@ package io.weir.dataplane.maps;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.Layout;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.Sizes;
@@ -10,8 +11,8 @@ import io.weir.linux.bpf.BpfMap;
 import java.util.Map;
 
 /**
- * The BPF map from NAT source ports to flows. Its entries point into the flow table, so the two maps must be replaced
- * together. See {@code bpf/flow/port_index.h}.
+ * The BPF map from NAT source ports to flows, and its cache. Both point into the flow table, so they must be replaced
+ * together with it. See {@code port_index.h} and {@code reply_cache.h} in {@code bpf/flow}.
  */
 public final class PortIndex {
 
@@ -26,8 +27,17 @@ public final class PortIndex {
         return outerMap != null && outerMap.get(0).get(JAVA_INT, 0) != 0;
     }
 
+    /** Returns the kernel memory that the index and its cache need. */
+    public static long bytes(Sizes sizes) {
+        return (long) SET_BYTES * sizes.portBuckets() + (long) Long.BYTES * FlowAbi.REPLY_CACHE_ELEMENTS;
+    }
+
     public static void create(BpfObjects objects, Sizes sizes) {
         if (!exists(objects.maps())) {
+            // Create the cache first, so that a crash cannot leave an index without a cache.
+            try (BpfMap cache = BpfMap.array("reply_ids", Long.BYTES, FlowAbi.REPLY_CACHE_ELEMENTS, 0)) {
+                objects.map(MapShape.REPLY_CACHE).put(0, BpfMap.word(cache.descriptor()));
+            }
             try (BpfMap index = BpfMap.innerArray("port_sets", SET_BYTES, sizes.portBuckets())) {
                 objects.map(MapShape.PORT_INDEX).put(0, BpfMap.word(index.descriptor()));
             }

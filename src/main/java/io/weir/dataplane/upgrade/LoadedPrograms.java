@@ -116,6 +116,7 @@ public record LoadedPrograms(
             replaced.addAll(Set.of(
                     MapShape.TOTALS,
                     MapShape.PORT_INDEX,
+                    MapShape.REPLY_CACHE,
                     MapShape.SETTINGS,
                     MapShape.EXPIRY_STATE,
                     MapShape.TC_PROGRAM,

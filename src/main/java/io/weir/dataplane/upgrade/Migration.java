@@ -47,6 +47,7 @@ final class Migration {
             MapShape.FLOWS,
             MapShape.TOTALS,
             MapShape.PORT_INDEX,
+            MapShape.REPLY_CACHE,
             MapShape.SCRATCH,
             MapShape.ZERO_COUNTS,
             MapShape.CLIENT_HOPS,

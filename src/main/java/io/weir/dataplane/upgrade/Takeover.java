@@ -333,7 +333,7 @@ public final class Takeover implements AutoCloseable {
         private static final int LIST_BYTES = 8;
 
         static String text(BpfObjects objects, Sizes sizes) {
-            long initialBytes = PortIndex.exists(objects.maps()) ? (long) PortIndex.SET_BYTES * sizes.portBuckets() : 0;
+            long initialBytes = PortIndex.exists(objects.maps()) ? PortIndex.bytes(sizes) : 0;
             long fullBytes = initialBytes;
             for (BpfMap map : objects.maps().values()) {
                 long buckets =

@@ -71,8 +71,13 @@ public final class BpfMap extends BpfHandle {
      * size that the outer map declares for its inner maps.
      */
     public static BpfMap innerArray(String name, int valueSize, int entries) {
+        return array(name, valueSize, entries, INNER_FLAGS);
+    }
+
+    /** Creates an array with the given {@code BPF_F_*} flags. */
+    public static BpfMap array(String name, int valueSize, int entries, int flags) {
         MemorySegment options = Libbpf.options(32); // struct bpf_map_create_opts, leading fields only
-        options.set(JAVA_INT, 28, INNER_FLAGS);
+        options.set(JAVA_INT, 28, flags);
         return new BpfMap(
                 CREATE.check("creating map " + name, MapInfo.ARRAY, name, Integer.BYTES, valueSize, entries, options));
     }
