@@ -225,7 +225,6 @@ static __always_inline bool find_by_port(struct found_flow *found, hook_context 
 	if (!cache)
 		return false;
 	key = port_key_of_frame(frame, packet->family);
-	/* A cached flow that is not established may have lost its port to a newer flow. */
 	if (likely(find_full_nat_by_id(found, reply_cache_guess(cache, settings, &key), packet, frame)) &&
 	    likely(state_of(found->word) == FLOW_ESTABLISHED))
 		return true;

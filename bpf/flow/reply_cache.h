@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * A cache in front of the port index, which the XDP fast path uses to find the flow of a full NAT reply.
+ * A cache in front of the port index, which finds the flow of a full NAT reply.
  *
  * The port index spreads even a few flows over all of its memory, so most lookups miss the TLB. This cache keeps
  * all ports of one target and source address within 256 KiB.
@@ -9,7 +9,8 @@
  * of its key. With any other key, it decodes to a random number, which is usually too large to be a flow id.
  *
  * Elements are never invalidated, and CPUs write them without a lock. That is safe because the caller compares the flow
- * record with the packet, and falls back to the port index.
+ * record with the packet, and falls back to the port index. Only established flows may be taken from the cache, because
+ * any other flow may have lost its port to a newer one.
  */
 #ifndef WEIR_FLOW_REPLY_CACHE_H
 #define WEIR_FLOW_REPLY_CACHE_H
@@ -65,6 +66,27 @@ static __always_inline void reply_cache_store(const struct settings *settings, c
 	if ((ids[0] ^ mask) >> WAY_BITS >= settings->buckets)
 		ids[1] = ids[0];
 	ids[0] = id ^ mask;
+}
+
+/*
+ * The slow path's lookup. Returns the id of the flow that has this key, if there is such a flow. Otherwise the result
+ * can be any number, so the caller must check the record.
+ */
+static __always_inline __u32 flow_of_port(struct port_key *key)
+{
+	const struct settings *settings = settings_find();
+	const __u32 cached = reply_cache_guess(reply_cache_find(), settings, key);
+	const struct flow *flow = flow_at(cached);
+	struct port_slot slot;
+
+	if (flow && flow->state == FLOW_ESTABLISHED && has_ports(flow, key) && source_word(flow) == key->source)
+		return cached;
+	slot = slot_at(port_search(key));
+	if (!slot.port)
+		return NO_FLOW;
+	if (slot.flow != cached && slot.flow < PORT_VACANT)
+		reply_cache_store(settings, key, slot.flow);
+	return slot.flow;
 }
 
 #endif

@@ -17,6 +17,7 @@
 #ifndef WEIR_MODE_FULL_NAT_H
 #define WEIR_MODE_FULL_NAT_H
 
+#include "flow/reply_cache.h"
 #include "mode/nat.h"
 #include "mode/source_port.h"
 
@@ -124,17 +125,17 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 	const struct flow_bucket *bucket;
 	const struct flow *flow;
 	struct port_key wanted;
-	struct port_slot slot;
+	__u32 id;
 
 	if (!entry || !key)
 		return false;
 	wanted = port_key_of_reply(family, key);
-	slot = slot_at(port_search(&wanted));
-	bucket = slot.port ? bucket_of(slot.flow) : NULL;
+	id = flow_of_port(&wanted);
+	bucket = bucket_of(id);
 	if (!bucket)
 		return false;
-	flow = &bucket->flows[way_of(slot.flow)];
-	addresses = addresses_in(bucket, slot.flow);
+	flow = &bucket->flows[way_of(id)];
+	addresses = addresses_in(bucket, id);
 	if (flow->state == FLOW_NONE || !has_ports(flow, &wanted) ||
 	    (family == FAMILY_V6 && !same_address(addresses->target, key->source)))
 		return false;

@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Test cases for {@code bpf/flow/reply_cache.h}, which finds the flow of a full NAT reply in the XDP fast path. */
+/** Test cases for {@code bpf/flow/reply_cache.h}, which finds the flow of a full NAT reply. */
 final class ReplyCacheRows {
 
     private ReplyCacheRows() {}
@@ -26,7 +26,7 @@ final class ReplyCacheRows {
                 row("finds established flows without the port index", script -> {
                     List<SnatConnection> connections = connectTwice(script);
                     Modes.clearPortIndex(script.path().objects());
-                    assertFastReplies(script, connections);
+                    assertRepliesArrive(script, connections);
                 }),
                 row("is corrected if it points outside the flow table", script -> {
                     assertCorrected(script, connectTwice(script), Integer.MIN_VALUE);
@@ -44,7 +44,7 @@ final class ReplyCacheRows {
     }
 
     private static Row row(String description, Consumer<PacketScript> test) {
-        return Row.of("the reply cache " + description, test).at(Hook.XDP);
+        return Row.of("the reply cache " + description, test).at(Hook.XDP, Hook.INGRESS);
     }
 
     /** Opens two connections whose replies differ only in their NAT source port. */
@@ -71,12 +71,17 @@ final class ReplyCacheRows {
                 }
             });
         }
-        assertFastReplies(script, connections);
+        assertRepliesArrive(script, connections);
         Modes.clearPortIndex(script.path().objects());
-        assertFastReplies(script, connections);
+        assertRepliesArrive(script, connections);
     }
 
-    private static void assertFastReplies(PacketScript script, List<SnatConnection> connections) {
-        assertFast(script, () -> connections.forEach(connection -> connection.sendReply(connection.reply(ACK))));
+    private static void assertRepliesArrive(PacketScript script, List<SnatConnection> connections) {
+        Runnable replies = () -> connections.forEach(connection -> connection.sendReply(connection.reply(ACK)));
+        if (script.hook() == Hook.XDP) {
+            assertFast(script, replies);
+        } else {
+            replies.run();
+        }
     }
 }
