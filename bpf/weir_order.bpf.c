@@ -67,7 +67,7 @@ static __always_inline enum order_result order_dispatch(struct flow_order *order
 	switch (order->work) {
 	case ORDER_PUT:
 		result = order_put(order, scratch);
-		if (result == ORDER_DONE && !(order->flags & FLOW_RESET))
+		if (result == ORDER_DONE && !(order->flags & FLOW_RESET) && settings_find()->proxy_options)
 			persistence_note(scratch->entry.id);
 		if (result == ORDER_DONE)
 			claim_if_picked_up(order, scratch);

@@ -295,8 +295,8 @@ static __always_inline struct flow_bucket *bucket_for_new_client(const struct fl
 }
 
 /*
- * Stores a half-open flow at its hashed position in the bucket, or at the neighbouring position. Returns false if
- * neither is free. "bucket" and "inserts" must come from bucket_for_new_client().
+ * Stores a half-open flow or a replica at its hashed position in the bucket, or at the neighbouring position. Returns
+ * false if neither is free. For a half-open flow, "bucket" and "inserts" must come from bucket_for_new_client().
  */
 static __always_inline bool record_put_if_free(struct flow_bucket *bucket, struct flow_entry *entry, __u32 inserts)
 {
@@ -312,7 +312,7 @@ static __always_inline bool record_put_if_free(struct flow_bucket *bucket, struc
 	if (is_vacant)
 		bucket_put(bucket, way, entry);
 	bpf_spin_unlock(&bucket->lock);
-	if (is_vacant)
+	if (is_vacant && entry->flow.state != FLOW_SHADOWED)
 		count_half_open(entry->flow.target, 1);
 	return is_vacant;
 }

@@ -113,7 +113,29 @@ static __always_inline bool is_outdated(const struct flow_order *order, const st
 	return shadow->owner != order->owner && elapsed(shadow->created, now) < order->age;
 }
 
-static __always_inline enum order_result order_put(struct flow_order *order, struct scratch *scratch)
+/* Inserts a replica, and returns false if there is no room. Tries a shortcut first, because a join inserts millions. */
+static __always_inline bool replica_insert(struct flow_entry *entry)
+{
+	struct flow_bucket *bucket = bucket_find(entry->home.bucket);
+
+	entry->states = ANY_STATE;
+	return (bucket && record_put_if_free(bucket, entry, READ_ONCE(bucket->inserts))) ||
+	       record_insert(entry) == INSERT_DONE;
+}
+
+/* Whether the newly inserted entry is certainly the only record with its client address and port. */
+static __always_inline bool is_only_record_of_client(const struct flow_entry *entry)
+{
+	const struct flow_bucket *bucket = bucket_find(entry->home.bucket);
+	const __u64 ways = bucket ? tagged_ways(bucket, entry->home.tag) : 0;
+
+	/* Also check the state, because a packet on another CPU may have just taken the replica over. */
+	return bucket && !bucket->overflowed && !(ways & (ways - 1)) &&
+	       READ_ONCE(bucket->flows[way_of(entry->id)].state) == FLOW_SHADOWED;
+}
+
+/* Stores a replica of a peer's flow. Not inlined, to save stack space in order_run(). */
+__noinline enum order_result order_put(struct flow_order *order, struct scratch *scratch)
 {
 	const struct shadow_state *state = shadow_state_find();
 	const struct settings *settings = settings_find();
@@ -140,17 +162,18 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	} else if (state->all >= settings->max_flows) {
 		return ORDER_REFUSED;
 	}
-	result = resolve_ownership(order, entry, false);
+	result = entry->states ? resolve_ownership(order, entry, false) : ORDER_DONE;
 	if (result != ORDER_DONE)
 		return result;
-	if (record_insert(entry) != INSERT_DONE)
+	if (!replica_insert(entry))
 		return ORDER_REFUSED;
 	count_shadow(order->owner, 1); /* also a memory barrier between the insertion and the lookup below */
 	/*
 	 * The local flow is ended only after the peer's replica has been inserted. That way, a packet always finds
 	 * either the local flow or the replica.
 	 */
-	result = resolve_ownership(order, entry, true);
+	if (!is_only_record_of_client(entry))
+		result = resolve_ownership(order, entry, true);
 	if (result == ORDER_DONE && !port_adopt(entry, settings))
 		result = ORDER_REFUSED;
 	if (result != ORDER_DONE)
