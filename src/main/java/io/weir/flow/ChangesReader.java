@@ -29,8 +29,9 @@ final class ChangesReader {
     private ChangesReader() {}
 
     static List<FlowFrame.Change> read(ByteBuffer frame) {
-        List<Listener> listeners = Frames.list(frame, ChangesReader::listener);
-        List<Endpoint> targets = Frames.list(frame, ChangesReader::target);
+        // Arrays, because the C1 compiler cannot inline the methods of List.
+        Listener[] listeners = Frames.list(frame, ChangesReader::listener).toArray(new Listener[0]);
+        Endpoint[] targets = Frames.list(frame, ChangesReader::target).toArray(new Endpoint[0]);
         return Frames.list(frame, bytes -> change(bytes, listeners, targets));
     }
 
@@ -48,18 +49,21 @@ final class ChangesReader {
         return new Endpoint(target.address(), zone.isEmpty() ? Optional.empty() : Optional.of(zone), target.port());
     }
 
-    private static FlowFrame.Change change(ByteBuffer frame, List<Listener> listeners, List<Endpoint> targets) {
+    private static FlowFrame.Change change(ByteBuffer frame, Listener[] listeners, Endpoint[] targets) {
         int bits = Frames.flags(frame, CLOSED | SPLICED | TRANSLATED | DIRECT | TUNNEL | CLOSE_FLAGS);
-        Listener listener = byIndex(listeners, frame);
-        Endpoint target = byIndex(targets, frame);
+        int indices = frame.getInt();
+        Listener listener = byIndex(listeners, indices >>> 16);
+        Endpoint target = byIndex(targets, indices & 0xffff);
+        Flow.Peer client = peer(frame, listener.vip().address().family());
+        long times = frame.getLong();
         FlowRecord flow = new FlowRecord(
                 listener.protocol(),
-                peer(frame, listener.vip().address().family()),
+                client,
                 listener.vip(),
                 target,
                 listener.proxy(),
-                Integer.toUnsignedLong(frame.getInt()),
-                Integer.toUnsignedLong(frame.getInt()),
+                times >>> 32,
+                times & 0xffff_ffffL,
                 (bits & SPLICED) == 0 ? Optional.empty() : Optional.of(splice(frame, listener)),
                 (bits & TRANSLATED) == 0 ? Optional.empty() : Optional.of(source(frame, target.address())),
                 directReturn(frame, bits),
@@ -97,10 +101,9 @@ final class ChangesReader {
         return new Flow.Splice(offset, scales);
     }
 
-    private static <T> T byIndex(List<T> list, ByteBuffer frame) {
-        int index = frame.getChar();
-        require(index < list.size(), "listener or target index is out of range");
-        return list.get(index);
+    private static <T> T byIndex(T[] values, int index) {
+        require(index < values.length, "listener or target index is out of range");
+        return values[index];
     }
 
     private static IpAddress.Family family(int flags) {

@@ -39,6 +39,8 @@ final class ChangesWriter {
     /** The frame size limit. Peers of every Weir version accept frames of this size. */
     static final int MAX_BYTES = PeerLink.MAX_FRAME;
 
+    private static final int RECENT_BITS = 8;
+
     private final Map<Listener, Integer> listeners = new HashMap<>();
     private final Map<Endpoint, Integer> targets = new HashMap<>();
     private final ByteBuffer listenerBytes = ByteBuffer.allocate(MAX_BYTES);
@@ -49,8 +51,15 @@ final class ChangesWriter {
     private final Function<Listener, Integer> appendListener = this::append;
     private final Function<Endpoint, Integer> appendTarget = this::append;
 
+    /** Saves two hash map lookups for most flows, because the flows of a table scan share their VIP and target objects. */
+    private final Destination[] recent = new Destination[1 << RECENT_BITS];
+
+    private long frameNumber;
     private int flowCount;
     private byte version = FlowFrameWriter.VERSION;
+
+    /** @param indices the listener's index in the upper 16 bits, and the target's in the lower; valid for one frame */
+    private record Destination(FlowRecord flow, long frameNumber, int indices) {}
 
     record Listener(Protocol protocol, Flow.Peer vip, String proxy) {
 
@@ -87,9 +96,6 @@ final class ChangesWriter {
         if (bytes() > MAX_BYTES - 512) {
             return false;
         }
-        int listener =
-                listeners.computeIfAbsent(new Listener(flow.protocol(), flow.vip(), flow.proxy()), appendListener);
-        int target = targets.computeIfAbsent(flow.target(), appendTarget);
         DirectReturn direct = flow.directReturn().orElse(null);
         int flags = (open ? 0 : CLOSED)
                 | (flow.splice().isPresent() ? SPLICED : 0)
@@ -97,9 +103,9 @@ final class ChangesWriter {
                 | (direct != null ? DIRECT : 0)
                 | (direct != null && direct.isTunnel() ? TUNNEL : 0)
                 | (flow.closeFlags().isEmpty() ? 0 : CLOSE_FLAGS);
-        flowBytes.put((byte) flags).putShort((short) listener).putShort((short) target);
+        flowBytes.put((byte) flags).putInt(indices(flow));
         write(flowBytes, flow.client());
-        flowBytes.putInt(clampU32(flow.ageMillis())).putInt(clampU32(flow.idleMillis()));
+        flowBytes.putLong(clampU32(flow.ageMillis()) << 32 | clampU32(flow.idleMillis()));
         if (flow.splice().isPresent()) {
             Flow.Splice splice = flow.splice().get();
             flowBytes.putInt(splice.offset()).put((byte) splice.scales());
@@ -116,6 +122,28 @@ final class ChangesWriter {
         version = (byte) Math.max(version, FlowFrameWriter.versionFor(flow));
         flowCount++;
         return true;
+    }
+
+    /** Returns the indices of the flow's listener and target, and adds either to the frame if it is new. */
+    @SuppressWarnings("ReferenceEquality") // equal but distinct objects only cause a cache miss
+    private int indices(FlowRecord flow) {
+        Endpoint target = flow.target();
+        long key = (target.address().low() * 31 + target.port()) * 31
+                + flow.vip().address().low();
+        int slot = (int) (key * 0x9E3779B97F4A7C15L >>> Long.SIZE - RECENT_BITS);
+        Destination cached = recent[slot];
+        if (cached == null
+                || cached.frameNumber() != frameNumber
+                || cached.flow().target() != target
+                || cached.flow().vip() != flow.vip()
+                || cached.flow().proxy() != flow.proxy()
+                || cached.flow().protocol() != flow.protocol()) {
+            int listener =
+                    listeners.computeIfAbsent(new Listener(flow.protocol(), flow.vip(), flow.proxy()), appendListener);
+            recent[slot] =
+                    new Destination(flow, frameNumber, listener << 16 | targets.computeIfAbsent(target, appendTarget));
+        }
+        return recent[slot].indices();
     }
 
     /** Returns the frame and clears the writer. */
@@ -135,6 +163,7 @@ final class ChangesWriter {
         listenerBytes.clear();
         targetBytes.clear();
         flowBytes.clear();
+        frameNumber++;
         flowCount = 0;
         version = FlowFrameWriter.VERSION;
     }
@@ -169,7 +198,7 @@ final class ChangesWriter {
         return address.family() == IpAddress.Family.V6 ? V6 : 0;
     }
 
-    private static int clampU32(long millis) {
-        return (int) Math.clamp(millis, 0, 0xffff_ffffL);
+    private static long clampU32(long millis) {
+        return Math.max(0, Math.min(millis, 0xffff_ffffL));
     }
 }

@@ -37,6 +37,7 @@ final class IncomingStream {
     private State state = State.LOST;
     private int stream;
     private int lastApplied;
+    private boolean isAckDue;
     private boolean checksumMatches;
     private TransitDelay delay = new TransitDelay();
     private long requestedAt;
@@ -135,7 +136,9 @@ final class IncomingStream {
             case FlowFrame.BucketSums sums -> checksumMatches = flows.compare(sums);
             case FlowFrame.Hello _, FlowFrame.Silence _ -> throw new AssertionError("handled by receive()");
         }
-        if (state != State.LOST) {
+        // During a bulk transfer, one ACK covers all frames since the last tick, because each ACK wakes four threads.
+        isAckDue = state == State.SYNCING;
+        if (state != State.LOST && !isAckDue) {
             replies.accept(new FlowFrame.Ack(stream, lastApplied));
         }
     }
@@ -225,6 +228,10 @@ final class IncomingStream {
     }
 
     void tick(long now) {
+        if (isAckDue && state == State.SYNCING) {
+            isAckDue = false;
+            replies.accept(new FlowFrame.Ack(stream, lastApplied));
+        }
         if (state != State.LIVE || awaitsResend && now - requestedAt < RESEND_RETRY_NANOS) {
             return;
         }

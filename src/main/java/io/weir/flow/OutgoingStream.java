@@ -25,7 +25,7 @@ final class OutgoingStream {
     static final int MAX_UNACKNOWLEDGED_BYTES = 2 << 20;
 
     /** The send window for bulk transfers, in frames. It is small, to keep live updates fast. */
-    private static final int WINDOW = 4;
+    private static final int WINDOW = 12;
 
     static final long LINGER_NANOS = 2_000_000;
 

@@ -111,6 +111,15 @@ final class OwnFlowIndex {
         Arrays.stream(byKind).forEach(flows -> flows.sweep(ALL));
     }
 
+    boolean isEmpty() {
+        for (FlowFingerprintSet flows : byKind) {
+            if (flows.size() > 0) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     int size() {
         return Arrays.stream(byKind).mapToInt(FlowFingerprintSet::size).sum();
     }

@@ -190,8 +190,13 @@ final class ReplicatedFlows {
     }
 
     BitSet dueBuckets(long now) {
+        // Reading the table's size takes two system calls, and only matters if flows are missing.
+        return requests.dueBuckets(now, requests.lacksFlows() && hasFreeCapacity());
+    }
+
+    private boolean hasFreeCapacity() {
         long capacity = replicas.capacity();
-        return requests.dueBuckets(now, replicas.size() < capacity - capacity / FREE_DIVISOR);
+        return replicas.size() < capacity - capacity / FREE_DIVISOR;
     }
 
     /**
@@ -236,6 +241,7 @@ final class ReplicatedFlows {
     /** @param delayMillis the time that the changes spent in transit */
     void apply(List<Change> changes, long delayMillis, long now) {
         long maxTracked = maxTracked();
+        boolean hasOwnFlows = !owners.index().isEmpty();
         long[] fingerprints = flows.of(MappedList.of(changes, Change::flow));
         List<FlowRecord> open = new ArrayList<>(changes.size());
         List<FlowRecord> conflicts = new ArrayList<>();
@@ -243,7 +249,7 @@ final class ReplicatedFlows {
         for (int i : FlowFingerprint.lastIndices(fingerprints)) { // only the last change of each flow matters
             flows.prefetch(fingerprints, i);
             Change change = changes.get(i);
-            boolean isOwn = owners.isOwn(change.flow());
+            boolean isOwn = hasOwnFlows && owners.isOwn(change.flow());
             if (!change.open()) {
                 if (isOwn) {
                     applySkippedCloseFlags(changes, fingerprints, i, delayMillis, now);

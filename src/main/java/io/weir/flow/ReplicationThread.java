@@ -38,7 +38,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
     private static final int FRAME_QUEUE_CAPACITY = 64;
 
     /** How many received frames are handled between batches of local flow events, so that neither queue starves. */
-    private static final int FRAMES_PER_ITERATION = 2;
+    private static final int FRAMES_PER_ITERATION = 4;
 
     private static final long PUBLISH_NANOS = 200_000_000L;
 

@@ -3,6 +3,8 @@ package io.weir.flow;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.model.Flow;
+import io.weir.model.Protocol;
 import io.weir.testing.Seed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -149,6 +151,28 @@ class FlowFrameTest {
         bytes[2] = 1;
 
         assertThatThrownBy(() -> FlowFrameReader.read(bytes)).hasMessage("the header of SILENCE is not zero");
+    }
+
+    @Test
+    void flows_that_share_a_target_keep_their_own_listeners_in_consecutive_frames() {
+        FlowRecord first = Flows.numbered(1);
+        Flow.Peer otherPort = new Flow.Peer(first.vip().address(), 80);
+        List<FlowRecord> flows = List.of(
+                first,
+                withListener(first, Protocol.UDP, first.vip(), first.proxy()),
+                withListener(first, Protocol.UDP, otherPort, first.proxy()),
+                withListener(first, Protocol.UDP, otherPort, "other"));
+        ChangesWriter writer = new ChangesWriter();
+        for (List<FlowRecord> sent : List.of(flows, flows.reversed())) {
+            sent.forEach(flow -> writer.add(true, flow));
+            var frame = (FlowFrame.Changes) FlowFrameReader.read(writer.finish(new FlowFrame.Head(1, 1, 0)));
+
+            assertThat(frame.changes()).map(FlowFrame.Change::flow).isEqualTo(sent);
+        }
+    }
+
+    private static FlowRecord withListener(FlowRecord flow, Protocol protocol, Flow.Peer vip, String proxy) {
+        return new FlowRecord(protocol, flow.client(), vip, flow.target(), proxy, flow.age(), flow.idle());
     }
 
     /** Released versions of Weir limit a frame to 64 KiB. */

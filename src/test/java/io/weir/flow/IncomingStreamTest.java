@@ -64,6 +64,26 @@ class IncomingStreamTest {
     }
 
     @Test
+    void frames_of_the_initial_sync_share_one_acknowledgment_per_tick() {
+        begin();
+        replies.clear();
+        open(1);
+        open(2);
+        stream.tick(0);
+        stream.tick(0);
+
+        assertThat(replies).containsExactly(new FlowFrame.Ack(STREAM, sequence));
+    }
+
+    @Test
+    void frames_after_the_initial_sync_are_acknowledged_at_once() {
+        syncEmptyTable();
+        open(1);
+
+        assertThat(replies).endsWith(new FlowFrame.Ack(STREAM, sequence - 1), new FlowFrame.Ack(STREAM, sequence));
+    }
+
+    @Test
     void flow_tables_are_not_compared_while_a_bulk_transfer_of_flows_is_running() {
         syncEmptyTable();
         receive(new FlowFrame.Begin(nextHeader(), OwnFlowIndex.ALL));
