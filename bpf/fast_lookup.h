@@ -199,9 +199,7 @@ static __always_inline int handle_reply_cache_miss_inline(hook_context *context,
 	reread(&packet, frame);
 	if (bucket && packet.tcp_flags & TCP_SYN)
 		bucket_prefetch(bucket, id, family); /* accept_first_reply() will use the bucket */
-	/* port_guess() returns 0 for an unused port. Packets to such ports must not evict real flows. */
-	if (bucket && id)
-		reply_cache_store(settings, &key, id);
+	reply_cache_store(&key, id);
 	return id;
 }
 

@@ -58,21 +58,25 @@ static __always_inline bool is_for_xdp(hook_context *context, struct packet *pac
 	return !may_be_partial || likely(!has_partial_checksum(packet, frame));
 }
 
+/* The body of is_for_slow_path(). "family" must be a constant. */
+static __always_inline bool is_for_slow_path_inline(hook_context *context, enum family family, bool may_be_partial)
+{
+	const void *frame = frame_of(context, family);
+	struct packet packet = { .family = family };
+	__u32 result = frame && is_for_xdp(context, &packet, frame, may_be_partial, settings_find());
+
+	barrier_var(result); /* if clang merges the two families' code, Linux 7.3 verifies the program twice */
+	return result;
+}
+
 /*
  * Like is_for_xdp(), for a reply whose flow was not found. If this were inlined, clang would merge it with the check of
  * found replies, and copy the unset fields of struct found_flow between registers. The verifier refuses that.
  */
 __noinline bool is_for_slow_path(hook_context *context, __u32 family, bool may_be_partial)
 {
-	struct packet v4 = { .family = FAMILY_V4 }, v6 = { .family = FAMILY_V6 };
-	const void *frame;
-
-	if (family == FAMILY_V4) {
-		frame = frame_of(context, FAMILY_V4);
-		return frame && is_for_xdp(context, &v4, frame, may_be_partial, settings_find());
-	}
-	frame = frame_of(context, FAMILY_V6);
-	return frame && is_for_xdp(context, &v6, frame, may_be_partial, settings_find());
+	return family == FAMILY_V4 ? is_for_slow_path_inline(context, FAMILY_V4, may_be_partial) :
+				     is_for_slow_path_inline(context, FAMILY_V6, may_be_partial);
 }
 
 /* Whether a record belongs to an established flow that has no flags set. "word" is the record's first 8 bytes. */

@@ -20,7 +20,7 @@
 /* The number of adjacent elements that hold the ports of one target and source address. */
 #define REPLY_CACHE_WINDOW 32768
 
-/* Returns the cache, or NULL if this node has never used source NAT. */
+/* Returns the cache, or NULL if the port index does not exist yet. */
 static __always_inline void *reply_cache_find(void)
 {
 	return bpf_map_lookup_elem(&reply_cache, &(__u32){ 0 });
@@ -51,21 +51,46 @@ static __always_inline __u32 reply_cache_guess(void *cache, const struct setting
 		return NO_FLOW;
 	newer = READ_ONCE(ids[0]) ^ mask;
 	older = READ_ONCE(ids[1]) ^ mask;
-	/* Take the smaller number without a branch, which the CPU could not predict. */
+	/* A wrongly decoded id is usually huge, so take the smaller one. The CPU could not predict a branch here. */
 	return older + ((newer - older) & mask_if_less(newer, older));
 }
 
-static __always_inline void reply_cache_store(const struct settings *settings, const struct port_key *key, __u32 id)
-{
-	__u32 mask;
-	__u32 *ids = reply_cache_element(reply_cache_find(), settings, key, &mask);
+/* The states of flows that are established, or soon may be. Other flows would only evict useful ids. */
+#define WORTH_CACHING (STATE(FLOW_ESTABLISHED) | STATE(FLOW_SYN_SENT))
 
+/* Adds an id from the port index to the cache, unless the id is stale. */
+__noinline int reply_cache_store(struct port_key *key, __u32 id)
+{
+	const struct settings *settings = settings_find();
+	const struct flow *flow = flow_at(id);
+	__u32 *ids, mask, older;
+
+	if (!key || !flow || !is_in(WORTH_CACHING, flow->state) || flow->source_port != key->source_port)
+		return 0;
+	ids = reply_cache_element(reply_cache_find(), settings, key, &mask);
 	if (!ids)
-		return;
+		return 0;
 	/* Evict the older id, unless the newer one is from this key's previous flow. */
-	if ((ids[0] ^ mask) >> WAY_BITS >= settings->buckets)
-		ids[1] = ids[0];
+	older = (ids[0] ^ mask) >> WAY_BITS < settings->buckets ? ids[1] : ids[0];
+	/* Evict both ids if reply_cache_guess() would prefer the remaining one. */
+	ids[1] = (older ^ mask) < id ? id ^ mask : older;
 	ids[0] = id ^ mask;
+	return 0;
+}
+
+/* Returns the id of the key's established flow, or NO_FLOW after a cache miss. Not inlined, to save stack space. */
+__noinline int reply_cache_lookup(struct port_key *key)
+{
+	const struct flow *flow;
+	__u32 id;
+
+	if (!key)
+		return NO_FLOW;
+	id = reply_cache_guess(reply_cache_find(), settings_find(), key);
+	flow = flow_at(id);
+	if (!flow || flow->state != FLOW_ESTABLISHED || !has_ports(flow, key) || source_word(flow) != key->source)
+		return NO_FLOW;
+	return id;
 }
 
 /*
@@ -74,18 +99,15 @@ static __always_inline void reply_cache_store(const struct settings *settings, c
  */
 static __always_inline __u32 flow_of_port(struct port_key *key)
 {
-	const struct settings *settings = settings_find();
-	const __u32 cached = reply_cache_guess(reply_cache_find(), settings, key);
-	const struct flow *flow = flow_at(cached);
+	const int cached = reply_cache_lookup(key);
 	struct port_slot slot;
 
-	if (flow && flow->state == FLOW_ESTABLISHED && has_ports(flow, key) && source_word(flow) == key->source)
+	if (cached >= 0)
 		return cached;
 	slot = slot_at(port_search(key));
 	if (!slot.port)
 		return NO_FLOW;
-	if (slot.flow != cached && slot.flow < PORT_VACANT)
-		reply_cache_store(settings, key, slot.flow);
+	reply_cache_store(key, slot.flow);
 	return slot.flow;
 }
 

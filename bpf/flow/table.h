@@ -5,7 +5,7 @@
  * A lookup hashes the client's address and port with a secret key. The hash gives a bucket, a preferred
  * position ("way") in that bucket, and a 16-bit tag. Most flows are at their preferred position, so the
  * lookup reads one cache line, or two for IPv6. Otherwise it searches the bucket for the tag. Full-NAT
- * replies lack the client's address and port, so they use flow/port_index.h instead.
+ * replies lack the client's address and port, so they use flow/reply_cache.h and flow/port_index.h instead.
  *
  * If a bucket is full of confirmed (established) flows, new flows go into a neighbouring bucket.
  *

@@ -113,14 +113,18 @@ static __always_inline bool is_outdated(const struct flow_order *order, const st
 	return shadow->owner != order->owner && elapsed(shadow->created, now) < order->age;
 }
 
-/* Inserts a replica, and returns false if there is no room. Tries a shortcut first, because a join inserts millions. */
-static __always_inline bool replica_insert(struct flow_entry *entry)
+/*
+ * Inserts a replica at its hashed position, which is faster than record_insert(). Returns false if that position is
+ * taken. Not inlined, to save stack space in order_run().
+ */
+__noinline bool replica_put_if_free(struct flow_entry *entry)
 {
-	struct flow_bucket *bucket = bucket_find(entry->home.bucket);
+	struct flow_bucket *bucket = entry ? bucket_find(entry->home.bucket) : NULL;
 
+	if (!bucket)
+		return false;
 	entry->states = ANY_STATE;
-	return (bucket && record_put_if_free(bucket, entry, READ_ONCE(bucket->inserts))) ||
-	       record_insert(entry) == INSERT_DONE;
+	return record_put_if_free(bucket, entry, READ_ONCE(bucket->inserts));
 }
 
 /* Whether the newly inserted entry is certainly the only record with its client address and port. */
@@ -134,8 +138,7 @@ static __always_inline bool is_only_record_of_client(const struct flow_entry *en
 	       READ_ONCE(bucket->flows[way_of(entry->id)].state) == FLOW_SHADOWED;
 }
 
-/* Stores a replica of a peer's flow. Not inlined, to save stack space in order_run(). */
-__noinline enum order_result order_put(struct flow_order *order, struct scratch *scratch)
+static __always_inline enum order_result order_put(struct flow_order *order, struct scratch *scratch)
 {
 	const struct shadow_state *state = shadow_state_find();
 	const struct settings *settings = settings_find();
@@ -162,10 +165,11 @@ __noinline enum order_result order_put(struct flow_order *order, struct scratch 
 	} else if (state->all >= settings->max_flows) {
 		return ORDER_REFUSED;
 	}
+	/* entry->states is 0 if entry_scan_tags() has found no record of this client. */
 	result = entry->states ? resolve_ownership(order, entry, false) : ORDER_DONE;
 	if (result != ORDER_DONE)
 		return result;
-	if (!replica_insert(entry))
+	if (!replica_put_if_free(entry) && record_insert(entry) != INSERT_DONE)
 		return ORDER_REFUSED;
 	count_shadow(order->owner, 1); /* also a memory barrier between the insertion and the lookup below */
 	/*

@@ -52,14 +52,14 @@ final class ChangesWriter {
     private final Function<Endpoint, Integer> appendTarget = this::append;
 
     /** Saves two hash map lookups for most flows, because the flows of a table scan share their VIP and target objects. */
-    private final Destination[] recent = new Destination[1 << RECENT_BITS];
+    private final CachedIndices[] recent = new CachedIndices[1 << RECENT_BITS];
 
     private long frameNumber;
     private int flowCount;
     private byte version = FlowFrameWriter.VERSION;
 
-    /** @param indices the listener's index in the upper 16 bits, and the target's in the lower; valid for one frame */
-    private record Destination(FlowRecord flow, long frameNumber, int indices) {}
+    /** A flow's listener index (upper 16 bits) and target index (lower 16 bits), which are valid for one frame. */
+    private record CachedIndices(FlowRecord flow, long frameNumber, int indices) {}
 
     record Listener(Protocol protocol, Flow.Peer vip, String proxy) {
 
@@ -131,7 +131,7 @@ final class ChangesWriter {
         long key = (target.address().low() * 31 + target.port()) * 31
                 + flow.vip().address().low();
         int slot = (int) (key * 0x9E3779B97F4A7C15L >>> Long.SIZE - RECENT_BITS);
-        Destination cached = recent[slot];
+        CachedIndices cached = recent[slot];
         if (cached == null
                 || cached.frameNumber() != frameNumber
                 || cached.flow().target() != target
@@ -140,8 +140,8 @@ final class ChangesWriter {
                 || cached.flow().protocol() != flow.protocol()) {
             int listener =
                     listeners.computeIfAbsent(new Listener(flow.protocol(), flow.vip(), flow.proxy()), appendListener);
-            recent[slot] =
-                    new Destination(flow, frameNumber, listener << 16 | targets.computeIfAbsent(target, appendTarget));
+            recent[slot] = new CachedIndices(
+                    flow, frameNumber, listener << 16 | targets.computeIfAbsent(target, appendTarget));
         }
         return recent[slot].indices();
     }

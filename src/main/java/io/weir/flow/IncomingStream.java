@@ -136,7 +136,7 @@ final class IncomingStream {
             case FlowFrame.BucketSums sums -> checksumMatches = flows.compare(sums);
             case FlowFrame.Hello _, FlowFrame.Silence _ -> throw new AssertionError("handled by receive()");
         }
-        // During a bulk transfer, one ACK covers all frames since the last tick, because each ACK wakes four threads.
+        // During the initial sync, one ACK covers all frames since the last tick, because each ACK wakes four threads.
         isAckDue = state == State.SYNCING;
         if (state != State.LOST && !isAckDue) {
             replies.accept(new FlowFrame.Ack(stream, lastApplied));

@@ -24,8 +24,11 @@ final class OutgoingStream {
     /** This limit allows about 100,000 unacknowledged flow events. */
     static final int MAX_UNACKNOWLEDGED_BYTES = 2 << 20;
 
-    /** The send window for bulk transfers, in frames. It is small, to keep live updates fast. */
-    private static final int WINDOW = 12;
+    /**
+     * The send window for bulk transfers, in frames. The peer acknowledges up to four frames at once, so a smaller
+     * window would stall the sender. A larger one would delay live updates.
+     */
+    private static final int WINDOW = 8;
 
     static final long LINGER_NANOS = 2_000_000;
 

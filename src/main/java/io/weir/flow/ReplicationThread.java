@@ -37,7 +37,10 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
 
     private static final int FRAME_QUEUE_CAPACITY = 64;
 
-    /** How many received frames are handled between batches of local flow events, so that neither queue starves. */
+    /**
+     * How many received frames are handled between batches of local flow events, so that neither queue starves. During
+     * the initial sync, these frames share one ACK.
+     */
     private static final int FRAMES_PER_ITERATION = 4;
 
     private static final long PUBLISH_NANOS = 200_000_000L;

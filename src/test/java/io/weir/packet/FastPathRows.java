@@ -16,6 +16,7 @@ import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.Cpus;
 import io.weir.linux.bpf.TestRun;
+import io.weir.model.Cidr;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
 import io.weir.model.HashSeed;
@@ -29,6 +30,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -217,7 +219,10 @@ final class FastPathRows {
     }
 
     private static void assertPassesWithoutSlowPath(PacketScript script, Side side, Packet packet) {
-        assertFast(script, () -> assertThat(xdpVerdict(script, side, packet)).isEqualTo(Hook.Verdict.PASSED));
+        Runnable passes = () -> assertThat(xdpVerdict(script, side, packet)).isEqualTo(Hook.Verdict.PASSED);
+        // The slow path sets this field first, whereas it may defer a packet before it writes the rewrite.
+        assertThat(writesScratchField(script, Layout.of("scratch").field("may_be_reply"), passes))
+                .isFalse();
     }
 
     private static Hook.Verdict xdpVerdict(PacketScript script, Side side, Packet packet) {
@@ -280,6 +285,13 @@ final class FastPathRows {
                     connection.expectHeader(ACK, ProxyProtocolRows.EMPTY);
                     assertPassesWithoutSlowPath(script, Side.SERVERS, script.tcp(TARGET, CLIENT, ACK));
                     connection.acknowledgeHeader();
+                }),
+                row("lets XDP drop a denied SYN for a PROXY protocol listener", script -> {
+                    script.setModes(Modes.of(Flag.PROXY_V2));
+                    script.setPooling(
+                            Pooling.NONE.withAccess(Map.of(new Cidr(CLIENT.address(script.family()), 0), false)));
+                    assertThat(xdpVerdict(script, Side.CLIENTS, script.syn(CLIENT, VIP)))
+                            .isEqualTo(Hook.Verdict.DROPPED);
                 }),
                 row("leaves invalid frames for a :per-datagram listener to TC", script -> {
                     PoolRows.setPool(script, PerDatagramRows.ROUND_ROBIN, TARGET);
@@ -348,6 +360,10 @@ final class FastPathRows {
      * method checks whether that field changes.
      */
     private static boolean usesSlowPath(PacketScript script, Runnable packets) {
+        return writesScratchField(script, REWRITE, packets);
+    }
+
+    private static boolean writesScratchField(PacketScript script, Field field, Runnable packets) {
         shareNextHops(script.path().objects().map(MapShape.TARGET_COUNTERS));
         BpfMap scratch = script.path().objects().map(MapShape.SCRATCH);
         try (Arena arena = Arena.ofConfined()) {
@@ -355,7 +371,7 @@ final class FastPathRows {
             scratch.update(SetupWriter.intSegment(0, arena), before);
             script.path().withoutPoison(packets);
             return perCpuValues(scratch, scratch.firstValue(arena))
-                    .anyMatch(after -> REWRITE.slice(after, 0).mismatch(REWRITE.slice(before, 0)) >= 0);
+                    .anyMatch(after -> field.slice(after, 0).mismatch(field.slice(before, 0)) >= 0);
         }
     }
 

@@ -3,7 +3,9 @@ package io.weir.packet;
 
 import static io.weir.packet.FastPathRows.assertFast;
 import static io.weir.packet.Role.OTHER_CLIENT;
+import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Transport.ACK;
+import static io.weir.packet.Transport.RST;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,6 +14,7 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.MapIds;
+import io.weir.packet.Counters.Count;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -27,6 +30,19 @@ final class ReplyCacheRows {
                     List<SnatConnection> connections = connectTwice(script);
                     Modes.clearPortIndex(script.path().objects());
                     assertRepliesArrive(script, connections);
+                }),
+                row("does not return a closed flow whose port has a new client", script -> {
+                    script.setModes(FullNatRows.FULL_NAT);
+                    SnatConnection closed = SnatConnection.defaults(script).connect();
+                    script.advanceTime(2);
+                    closed.sendReply(closed.reply(RST));
+                    script.advanceTime(1);
+                    SnatConnection next = closed.withClient(OTHER_CLIENT);
+                    script.fromClient(next.syn())
+                            .counting(Count.SYNS)
+                            .ending(TARGET)
+                            .sent(next.forwarded(next.syn()));
+                    assertRepliesArrive(script, List.of(next.completeHandshake()));
                 }),
                 row("is corrected if it points outside the flow table", script -> {
                     assertCorrected(script, connectTwice(script), Integer.MIN_VALUE);
