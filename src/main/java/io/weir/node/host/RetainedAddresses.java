@@ -30,16 +30,16 @@ public final class RetainedAddresses {
         Set<IpAddress> sourcesInUse(Set<IpAddress> ignoredVips);
     }
 
-    public interface SourceRequests {
+    public interface ReplicaSourceHistory {
         /** False means that no replica with this source address was stored since the given {@link System#nanoTime}. */
         boolean wasRequested(IpAddress source, long sinceNanos);
     }
 
     private final FlowScan flows;
-    private final SourceRequests sources;
+    private final ReplicaSourceHistory sources;
     private final Set<IpAddress> retained = new HashSet<>();
 
-    /** The source addresses that are no longer retained, each with the start time of its last scan. */
+    /** The source addresses that are no longer retained, each with the start time of the last scan for it. */
     private final Map<IpAddress, Long> released = new HashMap<>();
 
     /** All addresses that were configured earlier, but are not now. */
@@ -52,7 +52,8 @@ public final class RetainedAddresses {
     private long nextScanNanos;
 
     /** @param previouslyListed the addresses of the previous process, any of which may have been a source address */
-    RetainedAddresses(Collection<IpAddress> previouslyListed, FlowScan flows, SourceRequests sources, long nowNanos) {
+    RetainedAddresses(
+            Collection<IpAddress> previouslyListed, FlowScan flows, ReplicaSourceHistory sources, long nowNanos) {
         this.configured = Set.copyOf(previouslyListed);
         this.flows = flows;
         this.sources = sources;

@@ -38,7 +38,7 @@ public final class VipFile {
             Supplier<Snapshot> snapshots,
             Supplier<Set<String>> nodes,
             RetainedAddresses.FlowScan flows,
-            RetainedAddresses.SourceRequests sources) {
+            RetainedAddresses.ReplicaSourceHistory sources) {
         this.file = RuntimeFile.VIPS.of(pinPath);
         this.snapshots = snapshots;
         this.nodes = nodes;

@@ -126,7 +126,8 @@ class RetainedAddressesTest {
             scans++;
             return isConnected && !ignoredVips.contains(VIP) ? Set.of(OLD_SOURCE) : Set.of();
         };
-        RetainedAddresses.SourceRequests sources = (source, since) -> source.equals(OLD_SOURCE) && reportedAt >= since;
+        RetainedAddresses.ReplicaSourceHistory sources =
+                (source, since) -> source.equals(OLD_SOURCE) && reportedAt >= since;
         return new RetainedAddresses(List.of(previouslyListed), flows, sources, 0);
     }
 
