@@ -8,7 +8,6 @@ import io.weir.testing.KernelTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -17,20 +16,19 @@ import org.junit.jupiter.params.provider.ValueSource;
  * "Verification" of {@code bpf/COST.md}.
  */
 @KernelTest
-@EnabledIfSystemProperty(
-        named = "os.version",
-        matches = "7\\.3\\..*",
-        disabledReason = "the limit applies only to the verifier of Linux 7.3")
 class VerifierWorkTest {
 
-    /** One pass takes 37,000 to 43,000 instructions, depending on the program. */
-    private static final int MAX_INSTRUCTIONS = 60_000;
+    /**
+     * On Linux 7.3, one pass takes 37,000 to 43,000 instructions. Older verifiers process far more, and refuse a program
+     * at 1,000,000, so other kernels must leave a quarter of that limit unused.
+     */
+    private static final int MAX_INSTRUCTIONS = System.getProperty("os.version").startsWith("7.3.") ? 60_000 : 750_000;
 
     private static final String FIELD = "verified_insns:";
 
     @ParameterizedTest
     @ValueSource(strings = {BpfObjects.XDP, BpfObjects.XDP_LOCAL, BpfObjects.INGRESS})
-    void the_verifier_processes_a_forwarding_program_only_once(String name) throws IOException {
+    void verifying_a_forwarding_program_stays_within_the_instruction_budget(String name) throws IOException {
         BpfObjects objects = BpfObjectCache.acquire(Row.DEFAULT_CAPACITY);
         try {
             Path info = Path.of("/proc/self/fdinfo/" + objects.program(name).descriptor());
