@@ -34,11 +34,10 @@ public final class PortIndex {
 
     public static void create(BpfObjects objects, Sizes sizes) {
         if (!exists(objects.maps())) {
-            // Create the cache first, so that a crash cannot leave an index without a cache.
-            try (BpfMap cache = BpfMap.array("reply_ids", Long.BYTES, FlowAbi.REPLY_CACHE_ELEMENTS, 0)) {
+            try (BpfMap index = BpfMap.innerArray("port_sets", SET_BYTES, sizes.portBuckets());
+                    BpfMap cache = BpfMap.array("reply_ids", Long.BYTES, FlowAbi.REPLY_CACHE_ELEMENTS, 0)) {
+                // Install the cache first, so that a crash cannot leave an index without a cache.
                 objects.map(MapShape.REPLY_CACHE).put(0, BpfMap.word(cache.descriptor()));
-            }
-            try (BpfMap index = BpfMap.innerArray("port_sets", SET_BYTES, sizes.portBuckets())) {
                 objects.map(MapShape.PORT_INDEX).put(0, BpfMap.word(index.descriptor()));
             }
         }
