@@ -15,6 +15,7 @@ import io.weir.dataplane.flows.FlowTable;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.MapIds;
 import io.weir.packet.Counters.Count;
+import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -28,6 +29,16 @@ final class ReplyCacheRows {
         return List.of(
                 row("finds established flows without the port index", script -> {
                     List<SnatConnection> connections = connectTwice(script);
+                    Modes.clearPortIndex(script.path().objects());
+                    assertRepliesArrive(script, connections);
+                }),
+                row("finds a flow that is the older of an element's two flows", script -> {
+                    List<SnatConnection> connections = connectTwice(script);
+                    editUsedElements(script, element -> {
+                        int id = element.getAtIndex(JAVA_INT, 0);
+                        element.setAtIndex(JAVA_INT, 0, id ^ Integer.MIN_VALUE);
+                        element.setAtIndex(JAVA_INT, 1, id);
+                    });
                     Modes.clearPortIndex(script.path().objects());
                     assertRepliesArrive(script, connections);
                 }),
@@ -77,19 +88,25 @@ final class ReplyCacheRows {
 
     /** Flips these bits in all cached flow ids. Replies must reach the right clients, and must repair the cache. */
     private static void assertCorrected(PacketScript script, List<SnatConnection> connections, int flippedBits) {
+        editUsedElements(script, element -> {
+            element.setAtIndex(JAVA_INT, 0, element.getAtIndex(JAVA_INT, 0) ^ flippedBits);
+            element.setAtIndex(JAVA_INT, 1, 0); // the older id is left over from another test
+        });
+        assertRepliesArrive(script, connections);
+        Modes.clearPortIndex(script.path().objects());
+        assertRepliesArrive(script, connections);
+    }
+
+    private static void editUsedElements(PacketScript script, Consumer<MemorySegment> edit) {
         int mapId = script.path().objects().map(MapShape.REPLY_CACHE).get(0).get(JAVA_INT, 0);
         try (BpfMap cache = MapIds.open(mapId)) {
             cache.forEach((key, element) -> {
                 if (element.get(JAVA_LONG, 0) != 0) {
-                    element.setAtIndex(JAVA_INT, 0, element.getAtIndex(JAVA_INT, 0) ^ flippedBits);
-                    element.setAtIndex(JAVA_INT, 1, 0); // the older id is left over from another test
+                    edit.accept(element);
                     cache.update(key, element);
                 }
             });
         }
-        assertRepliesArrive(script, connections);
-        Modes.clearPortIndex(script.path().objects());
-        assertRepliesArrive(script, connections);
     }
 
     private static void assertRepliesArrive(PacketScript script, List<SnatConnection> connections) {
