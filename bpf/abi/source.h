@@ -45,7 +45,7 @@ struct port_set {
 WEIR_ASSERT_SIZE(struct port_set, 128);
 
 enum reply_cache_size {
-	/* 6 MiB, with two flows per element. A larger reply cache would no longer stay in the CPU's caches. */
+	/* 6 MiB, with two flows per element. A larger reply cache is less likely to stay in the CPU's caches. */
 	REPLY_CACHE_ELEMENTS = 786432,
 };
 

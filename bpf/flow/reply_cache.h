@@ -55,7 +55,7 @@ static __always_inline __u32 reply_cache_guess(void *cache, const struct setting
 	return older + ((newer - older) & mask_if_less(newer, older));
 }
 
-/* The states of flows that are established, or soon may be. Other flows would only evict useful ids. */
+/* A flow is cached at its SYN-ACK, or once it is established. Other flows would only evict useful ids. */
 #define WORTH_CACHING (STATE(FLOW_ESTABLISHED) | STATE(FLOW_SYN_SENT))
 
 /* Adds an id from the port index to the cache, unless the id is stale. */

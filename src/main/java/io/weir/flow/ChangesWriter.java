@@ -51,7 +51,7 @@ final class ChangesWriter {
     private final Function<Listener, Integer> appendListener = this::append;
     private final Function<Endpoint, Integer> appendTarget = this::append;
 
-    /** Saves two hash map lookups for most flows, because the flows of a table scan share their VIP and target objects. */
+    /** Saves two hash map lookups per IPv4 flow of a table scan, where flows share their VIP and target objects. */
     private final CachedIndices[] recent = new CachedIndices[1 << RECENT_BITS];
 
     private long frameNumber;
