@@ -52,7 +52,6 @@ final class DrivenNode implements AutoCloseable {
     private final WeirProcess node;
     private final BpfProgram program;
     private final BpfProgram tcProgram;
-    private final BpfLink driverLink;
     private final int clientIfindex;
     private final int serverIfindex;
 
@@ -90,8 +89,6 @@ final class DrivenNode implements AutoCloseable {
                 () -> BpfProgram.ofId(Xdp.query(clientIfindex).orElseThrow().programId()));
         driver.install(slot, program);
         this.tcProgram = tcProgram(node.pins());
-        router.shell(Router.CLIENT, "ip link add unused0 type veth peer name unused1");
-        this.driverLink = router.callIn(Router.CLIENT, () -> driver.attachTo(Router.ifindex("unused0")));
     }
 
     /** Finds the TC program by its pinned link. Such links exist since Linux 6.6. */
@@ -340,7 +337,6 @@ final class DrivenNode implements AutoCloseable {
 
     @Override
     public void close() {
-        driverLink.close();
         tcProgram.close();
         program.close();
         node.close();

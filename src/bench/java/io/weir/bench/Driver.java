@@ -1,10 +1,8 @@
 package io.weir.bench;
 
-import io.weir.linux.bpf.BpfLink;
 import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.linux.bpf.TestRun;
-import io.weir.linux.bpf.Xdp;
 import java.util.List;
 import java.util.Optional;
 
@@ -38,8 +36,8 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * The number of flows generated per batch. Much larger batches would overflow the flow table's buckets. Small
-     * batches are slow, because each has an overhead of some milliseconds. Must match TOGETHER in driver.bpf.c.
+     * The number of flows generated per batch. Much larger batches would overflow the flow table's buckets. Must
+     * match TOGETHER in driver.bpf.c.
      */
     static final int BATCH_FLOWS = 2048;
 
@@ -84,6 +82,7 @@ final class Driver implements AutoCloseable {
     private final BenchObject object = BenchObject.load("driver", "drive", "nothing", "tell_time");
     private final MappedArray plans = object.map("plans").map();
     private final StructMemory plan = object.struct("plan", plans.value(0));
+    private final IdleAttachment attachment = new IdleAttachment(object.program("drive"));
 
     Driver() {
         plan.set("random", 88172645463325252L);
@@ -92,14 +91,6 @@ final class Driver implements AutoCloseable {
 
     void install(int index, BpfProgram program) {
         program.putInto(object.map("programs"), index);
-    }
-
-    /**
-     * Attaches the packet generator, an XDP program, to an idle interface. This saves the kernel from registering the
-     * program again for each test run, which is slow.
-     */
-    BpfLink attachTo(int interfaceIndex) {
-        return BpfLink.xdp(object.program("drive"), interfaceIndex, Xdp.Mode.NATIVE);
     }
 
     /** Makes {@link FlowOrder#SEQUENCE} resume at flow number {@code flow + 1}. */
@@ -172,6 +163,7 @@ final class Driver implements AutoCloseable {
 
     @Override
     public void close() {
+        attachment.close();
         plans.close();
         object.close();
     }
