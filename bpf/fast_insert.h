@@ -22,7 +22,7 @@ static __always_inline void prefetch_home_bucket(const struct flow_entry *entry)
 	const struct flow_bucket *bucket = bucket_find(entry->home.bucket);
 
 	if (bucket)
-		bucket_prefetch(bucket, entry->home.way, entry->flow.family);
+		bucket_prefetch_pair(bucket, entry->home.way);
 }
 
 /* Prefetches the new flow's bucket. In full NAT, choose_first_port() does this instead. */

@@ -115,7 +115,7 @@ static __always_inline bool find_by_client(struct found_flow *found, struct pack
 		return false;
 	reread(packet, frame);
 	if (direction == DIRECTION_REPLY && unlikely(packet->tcp_flags & TCP_SYN))
-		bucket_prefetch(bucket, hashed.home.way, packet->family); /* accept_first_reply() will use the bucket */
+		bucket_prefetch_pair(bucket, hashed.home.way); /* accept_first_reply() will use the bucket */
 	if (unlikely(may_cross_to_ipv6(packet, direction, settings))) {
 		key = short_key_of(packet, frame, direction);
 		if (flow_find_fast(found, bucket, &hashed.home, &key, direction, FAMILY_V6))

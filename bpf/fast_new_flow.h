@@ -50,7 +50,9 @@ static __always_inline struct target_counters *reachable_target(const struct pac
 static __always_inline bool fits_with_tunnel(const struct packet *packet, const struct flow *flow,
 					     const struct hop *hop)
 {
-	return packet->bytes + tunnel_overhead(tunnel_of(flow)) <= hop->mtu;
+	/* Handshake packets are usually small enough for any tunnel. */
+	return likely(packet->bytes + TUNNEL_OVERHEAD_MAX <= hop->mtu) ||
+	       packet->bytes + tunnel_overhead(tunnel_of(flow)) <= hop->mtu;
 }
 
 /* Fills in scratch->packet and the lookup key in scratch->entry. Returns false if the packet needs the slow path. */

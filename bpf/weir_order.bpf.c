@@ -147,10 +147,7 @@ __noinline bool order_prefetch(__u32 first)
 
 		if (!bucket)
 			return false;
-		/*
-		 * The flow may be in either of two adjacent slots. Always pass FAMILY_V6, which prefetches two slots.
-		 */
-		bucket_prefetch(bucket, pair_of(ids[i]), FAMILY_V6);
+		bucket_prefetch_pair(bucket, ids[i]);
 	}
 	return true;
 }

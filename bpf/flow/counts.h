@@ -10,10 +10,12 @@
 /* Returns this CPU's counts for a proxy and a target, and creates them if necessary. NULL if there is no memory. */
 static __always_inline struct connection_counts *connection_counts_of(__u32 proxy, __u32 target)
 {
-	struct connection_key key = { .proxy = proxy, .target = target };
-	struct connection_counts *counts = bpf_map_lookup_elem(&connections, &key);
+	struct connection_key key __attribute__((aligned(8)));
 	const struct connection_counts *zeros;
+	struct connection_counts *counts;
 
+	store_pair(&key, proxy, target);
+	counts = bpf_map_lookup_elem(&connections, &key);
 	if (likely(counts))
 		return counts;
 	zeros = bpf_map_lookup_elem(&zero_counts, &(__u32){ 0 });

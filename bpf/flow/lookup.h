@@ -200,7 +200,7 @@ static __always_inline bool flow_find_fast(struct found_flow *found, struct flow
 	found->id = flow_id(found->id >> WAY_BITS, way);
 	/* Prefetch the whole bucket in case the caller has to search it. This pays off only for IPv6. */
 	if (expected == FAMILY_V6)
-		bucket_prefetch(bucket, way, FAMILY_V6);
+		bucket_prefetch_pair(bucket, way);
 	return match_short_key(found, &bucket->flows[way], key, direction) && state_of(found->word) != FLOW_REPLACED;
 }
 

@@ -133,7 +133,8 @@ static __always_inline __u8 translated_family(const struct flow *flow)
  */
 static __always_inline __u8 target_family(const struct flow *flow)
 {
-	return tunnel_of(flow).family ?: translated_family(flow);
+	/* tunnel_of() would read the whole struct, which stalls the CPU if its fields were just written. */
+	return flow->mode & MODE_DSR && flow->tunnel.family ? flow->tunnel.family : translated_family(flow);
 }
 
 /* Returns FAMILY_V6 if either the client or the target uses IPv6. */
@@ -175,6 +176,19 @@ static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __
 	(void)READ_ONCE(bucket->flows[way_of(way)].client);
 	if (family == FAMILY_V6)
 		(void)READ_ONCE(addresses_in(bucket, way)->none);
+}
+
+/*
+ * Prefetches a bucket's header and the pair of slots that includes "way". The pair holds one IPv6 flow, or an IPv4
+ * flow's first and second choice.
+ */
+static __always_inline void bucket_prefetch_pair(const struct flow_bucket *bucket, __u32 way)
+{
+	const struct flow *pair = &bucket->flows[pair_of(way)];
+
+	bucket_prefetch_header(bucket);
+	(void)READ_ONCE(pair[0].client);
+	(void)READ_ONCE(pair[1].client);
 }
 
 /*

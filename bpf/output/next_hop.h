@@ -68,9 +68,12 @@ static __always_inline void hop_to_link_local(hook_context *context, __u32 index
 	hop->mtu = interface_mtu(context, target ? target->interface : 0);
 }
 
+/* Whether a MAC address is not all zeros. It must be aligned to 2 bytes. */
 static __always_inline bool is_mac(const __u8 *mac)
 {
-	return mac[0] | mac[1] | mac[2] | mac[3] | mac[4] | mac[5];
+	const __u16 *words = (const void *)mac;
+
+	return words[0] | words[1] | words[2];
 }
 
 /* Stores the result of a route lookup in *hop. */
@@ -81,8 +84,9 @@ static __always_inline void hop_from_fib(hook_context *context, struct hop *hop,
 	/* Kernels from before March 2023 can report a neighbour as resolved although its MAC is all zeros. */
 	if (is_resolved && is_mac(fib->dmac)) {
 		hop->mtu = fib->mtu_result;
-		__builtin_memcpy(hop->destination_mac, fib->dmac, sizeof(hop->destination_mac));
-		__builtin_memcpy(hop->source_mac, fib->smac, sizeof(hop->source_mac));
+		/* Without the casts, the compiler would copy byte by byte. */
+		__builtin_memcpy((__u16 *)hop->destination_mac, (const __u16 *)fib->dmac, ETH_ALEN);
+		__builtin_memcpy((__u16 *)hop->source_mac, (const __u16 *)fib->smac, ETH_ALEN);
 		return;
 	}
 	hop->interface |= HOP_NO_NEIGHBOUR;

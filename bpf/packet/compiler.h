@@ -64,6 +64,19 @@ static __always_inline void store_in_order(__u64 *place, __u64 value)
 	barrier();
 }
 
+/*
+ * Writes two adjacent 32-bit fields with one store. "place" must be aligned to 8 bytes.
+ *
+ * Use this to build a hash map's key, which the kernel reads in whole words. A CPU cannot forward several narrow stores
+ * to one wide load. Such a load waits until all earlier instructions are complete, including any prefetch.
+ */
+static __always_inline void store_pair(void *place, __u32 first, __u32 second)
+{
+	typedef volatile __u64 __attribute__((may_alias)) pair;
+
+	*(pair *)place = (__u64)second << 32 | first;
+}
+
 /* The current time in jiffies. The kernel inlines the helper as a single load. */
 static __always_inline __u32 jiffies(void)
 {

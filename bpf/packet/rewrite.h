@@ -40,6 +40,8 @@ static __always_inline __u32 rewrite_port_delta(const struct rewrite *rewrite)
 	return rewrite->source.port_delta + rewrite->destination.port_delta;
 }
 
+#define TUNNEL_OVERHEAD_MAX (sizeof(struct ipv6hdr) + sizeof(struct udphdr))
+
 /* The number of bytes that a tunnel adds to a packet. */
 static __always_inline __u32 tunnel_overhead(struct tunnel tunnel)
 {

@@ -129,6 +129,27 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 	return is_own_address(packet->family, packet->key.destination);
 }
 
+/* Fills in the key of a listener on the packet's destination port. *key must be aligned to 8 bytes. */
+static __always_inline void listener_key_set(struct service_key *key, const struct packet *packet,
+					     const __be32 *address, __u8 family, __u32 interface)
+{
+	store_pair(&key->address[0], address[0], address[1]);
+	store_pair(&key->address[2], address[2], address[3]);
+	store_pair(&key->interface, interface,
+		   packet->key.protocol | family << 8 | (__u32)packet->key.destination_port << 16);
+}
+
+/* Returns the listener with this key, which has a single port or a range, or NULL. */
+static __always_inline struct service *listener_lookup(struct range_key *key)
+{
+	struct service *service = bpf_map_lookup_elem(&services, &key->listener);
+
+	if (likely(service) || !may_be_in_range(key->listener.port))
+		return service;
+	key->prefix_length = RANGE_BITS + 16;
+	return bpf_map_lookup_elem(&ranges, key);
+}
+
 /*
  * Finds a packet's listener, first by VIP and then by interface. A single port takes precedence over a port range.
  *
@@ -137,29 +158,20 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
  */
 static __always_inline struct service *listener_find(const struct packet *packet)
 {
-	struct range_key key = {
-		.prefix_length = RANGE_BITS + 16,
-		.listener.port = packet->key.destination_port,
-		.listener.protocol = packet->key.protocol,
-		.listener.family = packet->family,
-	};
-	bool ranged = may_be_in_range(packet->key.destination_port);
+	struct {
+		__u32 pad; /* aligns key.listener to 8 bytes */
+		struct range_key key;
+	} __attribute__((aligned(8))) padded;
 	struct service *service;
 
-	__builtin_memcpy(key.listener.address, packet->key.destination, sizeof(key.listener.address));
-	service = bpf_map_lookup_elem(&services, &key.listener);
-	if (!service && ranged)
-		service = bpf_map_lookup_elem(&ranges, &key);
+	listener_key_set(&padded.key.listener, packet, packet->key.destination, packet->family, 0);
+	service = listener_lookup(&padded.key);
 	if (service && has_retiring_links() && is_retiring(packet->interface))
 		return NULL;
 	if (service || packet->flags & PACKET_VLAN)
 		return service;
-	__builtin_memset(key.listener.address, 0, sizeof(key.listener.address));
-	key.listener.family = FAMILY_ANY;
-	key.listener.interface = bond_of(packet->interface);
-	service = bpf_map_lookup_elem(&services, &key.listener);
-	if (!service && ranged)
-		service = bpf_map_lookup_elem(&ranges, &key);
+	listener_key_set(&padded.key.listener, packet, (__be32[4]){}, FAMILY_ANY, bond_of(packet->interface));
+	service = listener_lookup(&padded.key);
 	if (service && service->flags & SERVICE_LOCAL && !is_for_own_address((struct packet *)packet, service->flags))
 		return NULL;
 	return service;
