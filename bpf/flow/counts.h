@@ -10,7 +10,7 @@
 /* Returns this CPU's counts for a proxy and a target, and creates them if necessary. NULL if there is no memory. */
 static __always_inline struct connection_counts *connection_counts_of(__u32 proxy, __u32 target)
 {
-	struct connection_key key __attribute__((aligned(8)));
+	struct connection_key key WORD_ALIGNED;
 	const struct connection_counts *zeros;
 	struct connection_counts *counts;
 

@@ -56,7 +56,7 @@ __noinline int persistence_note(__u32 id)
 	struct flow_bucket *bucket = bucket_of(id);
 	const struct proxy_options *options;
 	struct persistence *stored, latest;
-	struct persistence_key key;
+	struct persistence_key key WORD_ALIGNED;
 
 	options = bucket ? options_of(flow_proxy(&bucket->flows[way_of(id)]), settings) : NULL;
 	if (!options || !options->persistence_timeout_sec)

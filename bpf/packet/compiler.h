@@ -64,8 +64,10 @@ static __always_inline void store_in_order(__u64 *place, __u64 value)
 	barrier();
 }
 
+#define WORD_ALIGNED __attribute__((aligned(8)))
+
 /*
- * Writes two adjacent 32-bit fields with one store. "place" must be aligned to 8 bytes.
+ * Writes two adjacent 32-bit fields with one store. The verifier refuses the store unless "place" is WORD_ALIGNED.
  *
  * Use this to build a hash map's key, which the kernel reads in whole words. A CPU cannot forward several narrow stores
  * to one wide load. Such a load waits until all earlier instructions are complete, including any prefetch.

@@ -129,7 +129,7 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 	return is_own_address(packet->family, packet->key.destination);
 }
 
-/* Fills in the key of a listener on the packet's destination port. *key must be aligned to 8 bytes. */
+/* Fills in the key of a listener on the packet's destination port. *key must be WORD_ALIGNED. */
 static __always_inline void listener_key_set(struct service_key *key, const struct packet *packet,
 					     const __be32 *address, __u8 family, __u32 interface)
 {
@@ -161,7 +161,7 @@ static __always_inline struct service *listener_find(const struct packet *packet
 	struct {
 		__u32 pad; /* aligns key.listener to 8 bytes */
 		struct range_key key;
-	} __attribute__((aligned(8))) padded;
+	} padded WORD_ALIGNED;
 	struct service *service;
 
 	listener_key_set(&padded.key.listener, packet, packet->key.destination, packet->family, 0);

@@ -54,13 +54,12 @@ __noinline int candidate_on_server(struct choice *choice, struct persistence *st
 /* Returns the index of the target that the client's latest connection used, or -1 if that target no longer exists. */
 static __always_inline int latest_target(const struct persistence *stored)
 {
-	struct target_key key = {};
-	const __u32 *known;
+	const __u32 *known = bpf_map_lookup_elem(&target_indices, stored);
 
-	key.port = stored->port;
-	key.family = stored->family;
-	__builtin_memcpy(key.address, stored->address, sizeof(key.address));
-	known = bpf_map_lookup_elem(&target_indices, &key);
+	_Static_assert(offsetof(struct persistence, port) == offsetof(struct target_key, port) &&
+			       offsetof(struct persistence, family) == offsetof(struct target_key, family) &&
+			       offsetof(struct persistence, since) == sizeof(struct target_key),
+		       "struct persistence must begin with a struct target_key");
 	return known ? (__u16)*known : -1;
 }
 
@@ -123,7 +122,7 @@ __noinline int persistent_target(struct packet *packet, struct service *service,
 {
 	const struct settings *settings = settings_find();
 	const struct first_choice *first;
-	struct persistence_key key;
+	struct persistence_key key WORD_ALIGNED;
 	struct persistence *stored;
 	int index;
 
@@ -159,7 +158,7 @@ __noinline int persistent_target(struct packet *packet, struct service *service,
 __noinline int search_by_client(struct packet *packet, struct service *service, struct choice *choice)
 {
 	const struct settings *settings = settings_find();
-	struct persistence_key key;
+	struct persistence_key key WORD_ALIGNED;
 
 	if (!packet || !service || !choice)
 		return 0;
