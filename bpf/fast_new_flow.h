@@ -142,7 +142,7 @@ __noinline int create_flow(hook_context *context, __u32 family)
 	if (inserted == FIRST_REFUSED)
 		return SLOW_PATH;
 	if (pool_needs_commit(service, &scratch->choice, settings))
-		pool_commit(packet, (struct service *)service, &scratch->choice, index);
+		pool_commit_inline(packet, service, &scratch->choice, index);
 	if (service->retries && !is_udp(packet))
 		syn_save(context, packet, entry);
 	if (inserted != FIRST_INSERTED)

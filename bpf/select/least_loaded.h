@@ -103,13 +103,11 @@ __noinline bool compare_members(struct search *search)
 }
 
 /* Like compare_members(), for targets with equal weights and no limits. Compares the next batch from search->next. */
-__noinline bool compare_equal_members(struct search *search)
+static __always_inline bool compare_equal_batch(struct search *search)
 {
 	__u64 targets;
 	__u32 left;
 
-	if (!search)
-		return true;
 	targets = four_member_words(search->list.first + search->next);
 	left = search->list.active - search->next;
 #pragma unroll
@@ -129,6 +127,12 @@ __noinline bool compare_equal_members(struct search *search)
 	return left <= LEAST_BATCH;
 }
 
+/* Compares two batches, because a call costs as much as comparing a batch. */
+__noinline bool compare_equal_members(struct search *search)
+{
+	return !search || compare_equal_batch(search) || compare_equal_batch(search);
+}
+
 /*
  * A shorter search for up to 64 targets with equal weights and no limits. The preferred target starts as the best one,
  * so ties need no rule.
@@ -140,7 +144,7 @@ static __always_inline int least_loaded_of_equals(struct search *search)
 	search->target = search->preferred;
 	search->load = load ? load_expected(load, search->now) : 0;
 #pragma clang loop unroll(disable)
-	for (__u32 batch = 0; batch < LEAST_LOADED_SAMPLE / LEAST_BATCH; batch++)
+	for (__u32 batch = 0; batch < LEAST_LOADED_SAMPLE / LEAST_BATCH; batch += 2)
 		if (compare_equal_members(search))
 			break;
 	return search->target;

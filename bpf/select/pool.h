@@ -123,19 +123,17 @@ static __always_inline bool pool_needs_commit(const struct service *service, con
 }
 
 /* Records a new flow to this target, for round robin, load counts and session persistence. */
-__noinline int pool_commit(struct packet *packet, struct service *service, struct choice *choice, __u32 target)
+static __always_inline void pool_commit_inline(const struct packet *packet, const struct service *service,
+					       const struct choice *choice, __u32 target)
 {
 	const struct settings *settings = settings_find();
+	__u64 *turn = choice->has_turn ? round_robin_counter(packet, service, choice) : NULL;
 	struct first_choice *first;
-	__u64 *turn;
 
-	if (!packet || !service || !choice)
-		return 0;
-	turn = choice->has_turn ? round_robin_counter(packet, service, choice) : NULL;
 	if (turn)
 		__sync_fetch_and_add(turn, 1);
 	if (service->flags & SERVICE_PER_DATAGRAM) /* a datagram is not a connection, and adds no load */
-		return 0;
+		return;
 	first = choice->client ? first_choice_of(choice->client) : NULL;
 	if (first)
 		*first = (struct first_choice){ .client = choice->client,
@@ -143,6 +141,13 @@ __noinline int pool_commit(struct packet *packet, struct service *service, struc
 						.second = seconds(settings) };
 	if (service->flags & SERVICE_LEAST || settings->flags & SETTINGS_LIMIT_CONNECTIONS)
 		load_add_pending(target, seconds(settings));
+}
+
+/* A non-inlined wrapper of pool_commit_inline(). */
+__noinline int pool_commit(struct packet *packet, struct service *service, struct choice *choice, __u32 target)
+{
+	if (packet && service && choice)
+		pool_commit_inline(packet, service, choice, target);
 	return 0;
 }
 
