@@ -6,11 +6,13 @@ import io.weir.linux.NetworkNamespace;
 import io.weir.model.Mode;
 import io.weir.model.Plural;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Random;
 import java.util.function.Consumer;
 
 /**
@@ -31,6 +33,14 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
     private static final int TC_PACKETS = 100;
     private static final int NEW_FLOW_PACKETS = 2048;
     private static final int BURSTS = 40;
+
+    private static final int SOURCE_PORTS = 64_000;
+
+    /** A port cannot be reused for 250 ms after its connection has closed; see {@code bpf/mode/source_port.h}. */
+    private static final Duration PORT_REUSE_DELAY = Duration.ofMillis(300);
+
+    /** Few bursts, so that most ports stay reusable. */
+    private static final int PORT_REUSE_BURSTS = 6;
 
     /** A row counts as slower if its whole confidence interval lies above this ratio. */
     private static final double MAX_RATIO = 1.05;
@@ -67,6 +77,7 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
             compare(mode, Option.NONE, effort, rows);
         }
         compare(Mode.FULL_NAT, Option.RATE_LIMIT, effort, rows);
+        compare(Mode.FULL_NAT, Option.ONE_SOURCE, effort, rows);
     }
 
     private void compare(Mode mode, Option option, Effort effort, Consumer<Row> rows) throws Exception {
@@ -94,7 +105,11 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
                         compareEstablishedFlows(name, pair, mode, addresses);
                     }
                     driver.resumeAfter(FLOWS);
-                    compareNewFlows(name + (option == Option.RATE_LIMIT ? "rate limit, " : ""), pair, mode, addresses);
+                    switch (option) {
+                        case ONE_SOURCE -> comparePortReuse(name, pair, addresses);
+                        case RATE_LIMIT -> compareNewFlows(name + "rate limit, ", pair, mode, addresses);
+                        default -> compareNewFlows(name, pair, mode, addresses);
+                    }
                 }
                 return true;
             });
@@ -165,10 +180,29 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
                     name + "a packet of a handshake",
                     node -> measureNewFlows(node, addresses, node.handshake(addresses)));
         }
+        pair.compare(
+                name + "a packet of a short connection",
+                BURSTS / 2,
+                node -> measureNewFlows(node, addresses, node.shortConnection(addresses, 1)));
         pair.compare(name + "SYN", node -> measureNewFlows(node, addresses, List.of(node.fromClient(syn))));
         pair.compare(
                 name + "a packet of a new UDP flow",
                 node -> measureNewFlows(node, addresses, node.udpQuery(addresses)));
+    }
+
+    /** Measures short connections to a busy target, which has nearly all source ports in TIME-WAIT. */
+    private static void comparePortReuse(String name, NodePair pair, Addresses addresses) throws Exception {
+        Map<DrivenNode, Random> sequences = Map.of(pair.currentNode, new Random(1), pair.baselineNode, new Random(1));
+        Burst connections = node -> measureNewFlows(
+                node,
+                addresses,
+                node.shortConnection(addresses, sequences.get(node).nextInt()));
+        for (int batch = 0; batch < SOURCE_PORTS / Driver.BATCH_FLOWS; batch++) {
+            connections.measure(pair.currentNode);
+            connections.measure(pair.baselineNode);
+        }
+        Thread.sleep(PORT_REUSE_DELAY);
+        pair.compare(name + "reused ports, a packet of a short connection", PORT_REUSE_BURSTS, connections);
     }
 
     private static double measureForwarding(
@@ -186,8 +220,12 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
     private record NodePair(DrivenNode currentNode, DrivenNode baselineNode, Map<String, List<Sample>> results) {
 
         void compare(String name, Burst burst) throws Exception {
-            Map<DrivenNode, double[]> nanos = Map.of(currentNode, new double[BURSTS], baselineNode, new double[BURSTS]);
-            for (int burstIndex = 0; burstIndex < BURSTS; burstIndex++) {
+            compare(name, BURSTS, burst);
+        }
+
+        void compare(String name, int bursts, Burst burst) throws Exception {
+            Map<DrivenNode, double[]> nanos = Map.of(currentNode, new double[bursts], baselineNode, new double[bursts]);
+            for (int burstIndex = 0; burstIndex < bursts; burstIndex++) {
                 // Alternate the order, because running first or second affects what the CPU caches hold.
                 for (DrivenNode node :
                         burstIndex % 2 == 0 ? List.of(currentNode, baselineNode) : List.of(baselineNode, currentNode)) {

@@ -41,7 +41,9 @@ final class DrivenNode implements AutoCloseable {
         /** The node sends a PROXY v2 header, and serves only TCP. */
         PROXY_HEADER,
         /** The node has a rate limit for each client, which is too high to refuse a connection. */
-        RATE_LIMIT
+        RATE_LIMIT,
+        /** A single source address, so that a benchmark can quickly put all source ports into TIME-WAIT. */
+        ONE_SOURCE
     }
 
     private final Mode mode;
@@ -81,7 +83,7 @@ final class DrivenNode implements AutoCloseable {
                 checkout,
                 router.path(Router.BALANCER),
                 "driven" + slot,
-                "[" + proxyConfig(Addresses.V4) + proxyConfig(Addresses.V6) + "]",
+                "[" + proxyConfig(Addresses.V4, option) + proxyConfig(Addresses.V6, option) + "]",
                 ":xdp-mode :native :connection-timeout-sec 86400 :max-connections " + CONNECTIONS
                         + (option == Option.RATE_LIMIT ? RATE_LIMIT : ""));
         this.program = router.callIn(
@@ -108,8 +110,10 @@ final class DrivenNode implements AutoCloseable {
                 .mapToObj(host -> (addresses.v4() ? "172.16.2." : "fd20::") + host);
     }
 
-    private String proxyConfig(Addresses addresses) {
-        String sources = sources(addresses).collect(Collectors.joining("\" \"", ":source-addresses [\"", "\"]"));
+    private String proxyConfig(Addresses addresses, Option option) {
+        String sources = sources(addresses)
+                .limit(option == Option.ONE_SOURCE ? 1 : SOURCE_ADDRESSES)
+                .collect(Collectors.joining("\" \"", ":source-addresses [\"", "\"]"));
         return """
                 {:name "v%d" :listen {:interfaces ["%s"] :address "%s" :port %d :protocols [%s]}
                  :mode :%s %s %s :default-target {:ip "%s" :port %d}}
@@ -161,10 +165,34 @@ final class DrivenNode implements AutoCloseable {
 
     /** Returns the three packets of a handshake in NAT or full NAT, for {@link #measure}. */
     List<Driver.Step> handshake(Addresses addresses) {
-        Driver.Step syn = fromClient(Frame.toVip(addresses, Frame.SYN, 1, 0));
-        Driver.Step ack = fromClient(Frame.toVip(addresses, Frame.ACK, 2, 1001));
-        Driver.Step synAck = fromTarget(Frame.fromTarget(translated(addresses), Frame.SYN | Frame.ACK, 1000, 2));
-        return List.of(syn.with(Driver.NatSourceAction.RECORD), synAck.with(Driver.NatSourceAction.REPLY), ack);
+        return shortConnection(addresses, 1).subList(0, 3);
+    }
+
+    /**
+     * Returns a connection's handshake and close, for {@link #measure}. The target closes first, as a web server does.
+     *
+     * @param sequence the sequence number of the client's SYN
+     */
+    List<Driver.Step> shortConnection(Addresses addresses, long sequence) {
+        Driver.Step syn = fromClient(Frame.toVip(addresses, Frame.SYN, sequence, 0));
+        Driver.Step ack = fromClient(Frame.toVip(addresses, Frame.ACK, sequence + 1, 1001));
+        Frame fin = Frame.toVip(addresses, Frame.FIN | Frame.ACK, sequence + 1, 1002);
+        if (mode == Mode.DSR) {
+            return List.of(syn, ack, fromClient(fin));
+        }
+        int payloadBytes = Frame.BYTES - fin.withoutPayload(addresses).bytes().length;
+        return List.of(
+                syn.with(Driver.NatSourceAction.RECORD),
+                reply(addresses, Frame.SYN | Frame.ACK, 1000, sequence + 1),
+                ack,
+                reply(addresses, Frame.FIN | Frame.ACK, 1001, sequence + 1),
+                fromClient(fin),
+                reply(addresses, Frame.ACK, 1002, sequence + 2 + payloadBytes));
+    }
+
+    private Driver.Step reply(Addresses addresses, int flags, long sequence, long acknowledgment) {
+        return fromTarget(Frame.fromTarget(translated(addresses), flags, sequence, acknowledgment))
+                .with(Driver.NatSourceAction.REPLY);
     }
 
     /** Returns the packets of a UDP query and its reply, for {@link #measure}. With DSR, the reply bypasses Weir. */
