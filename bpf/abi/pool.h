@@ -29,7 +29,9 @@ struct load {
 	__u32 port_secret;
 	/* The position in the cycle of source ports. Indexed by the NAT source address, modulo PORT_ROTATIONS. */
 	__u16 port_counters[PORT_ROTATIONS];
-	__u32 pad[2];
+	/* How many searches for a source port in a row have found no fresh port; see mode/source_port.h. */
+	__u32 searches_without_fresh;
+	__u32 searches_in_time_wait; /* how many searches in a row have settled for a port in TIME-WAIT */
 };
 WEIR_ASSERT_SIZE(struct load, 64);
 

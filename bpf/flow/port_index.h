@@ -349,7 +349,9 @@ static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home,
 #pragma clang loop unroll(disable)
 	for (int tries = found ? 1 : PORT_SLOTS; tries; tries--) {
 		before = slot_read(set, position);
-		if (!before.word || slot_use(before.word) == SLOT_VACANT)
+		/* Test for TIME-WAIT first, because slot_use() must load the slot's flow from memory. */
+		if (!before.word ||
+		    (!is_in_time_wait(before.slot, settings_find()) && slot_use(before.word) == SLOT_VACANT))
 			return slot_reserve(set, position, before, port, reservations);
 		position += position % (1 << SLOT_BITS) == PORT_SLOTS - 1 ? 1 - PORT_SLOTS : 1;
 	}

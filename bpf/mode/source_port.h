@@ -19,6 +19,7 @@
 
 #include "flow/confirm.h"
 #include "flow/syn_challenge.h"
+#include "mode/port_cost.h"
 #include "mode/port_rotation.h"
 #include "select/listener.h"
 
@@ -29,6 +30,7 @@
  */
 #define PORT_TRIES 64
 #define FRESH_TRIES 8 /* after this many tries, settle for a recently used port */
+#define FUTILE_SEARCHES 8 /* after this many searches in a row without a better port, settle at once */
 #define FLOOD_SAMPLE 16 /* assume a SYN flood if this many of the tried ports belong to half-open flows */
 #define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* the ports to try per NAT source address */
 #define RESERVE_TRIES 4
@@ -37,88 +39,6 @@
 
 /* A return value: the client gets no source port until it passes a SYN challenge (see flow/syn_challenge.h). */
 #define NEEDS_PROOF -2
-
-#define TIME_WAIT_SEQUENCE_SHIFT (16 + TIME_WAIT_CLOCK_BITS)
-#define TIME_WAIT_SEQUENCES (1 << (16 - TIME_WAIT_CLOCK_BITS))
-
-/* Ranks the candidate source ports for a new flow, from best to worst. */
-enum port_cost {
-	PORT_FRESH,
-	PORT_CLOSED, /* the port belongs to a closed connection whose flow has not expired yet */
-	/*
-	 * The port is in TIME-WAIT on the target. To reuse it, Weir must remove the SYN's TCP timestamp, which the
-	 * target might otherwise reject as too old.
-	 */
-	PORT_TIME_WAIT,
-	/* The target's TIME-WAIT socket may reject the SYN, so the client may have to retransmit it. */
-	PORT_MAY_COLLIDE,
-	PORT_SILENT, /* the port belongs to a connection that has timed out or was reset by its client */
-	PORT_HALF_OPEN, /* the port belongs to a half-open flow, which can be evicted */
-	PORT_BUSY,
-};
-
-/*
- * Remembers when a connection ended, and its last sequence number. Both help to decide whether its source port can be
- * reused.
- */
-__noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
-{
-	const struct settings *settings = settings_find();
-	struct port_set *set;
-	struct port_key key;
-	int position;
-
-	if (!flow)
-		return 0;
-	key = port_key_of(flow);
-	position = port_search(&key);
-	set = position < 0 ? NULL : port_set_of(position);
-	if (set)
-		slot_in(set, position)->slot.rest =
-			sequence >> TIME_WAIT_SEQUENCE_SHIFT << TIME_WAIT_CLOCK_BITS | time_wait_clock(settings);
-	return 0;
-}
-
-/*
- * Predicts whether the target will accept a SYN from a port that may still be in TIME-WAIT there. A TIME-WAIT socket
- * accepts the SYN if the SYN's "sequence" is ahead of the old connection's last sequence number.
- */
-static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
-						     const struct settings *settings)
-{
-	/* The SYN's sequence number minus the old connection's last one, in units of 128 MiB. */
-	__u32 ahead =
-		((sequence >> TIME_WAIT_SEQUENCE_SHIFT) - (slot.rest >> TIME_WAIT_CLOCK_BITS)) % TIME_WAIT_SEQUENCES;
-
-	if (!is_in_time_wait(slot, settings))
-		return PORT_FRESH;
-	/*
-	 * The target accepts the SYN if its sequence number is higher than the old connection's, by less than 2 GiB.
-	 * Require at least 256 MiB, because the old connection may have sent more data than Weir has recorded.
-	 */
-	return ahead >= 2 && ahead < TIME_WAIT_SEQUENCES / 2 ? PORT_TIME_WAIT : PORT_MAY_COLLIDE;
-}
-
-/* Returns the cost of taking a source port away from a flow that has been idle for this many jiffies. */
-static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const struct settings *settings)
-{
-	switch (state_of(word)) {
-	case FLOW_CLOSING:
-	case FLOW_GUEST_CLOSING:
-		return idle > settings->hz / 4 ? PORT_CLOSED : PORT_BUSY; /* wait 250 ms for the last ACK */
-	case FLOW_SILENT:
-		return PORT_SILENT;
-	/* An RST may be forged, so wait for 2 s of silence before reusing the port. */
-	case FLOW_ESTABLISHED:
-		return flags_of(word) & FLOW_RESET && idle > 2 * settings->hz ? PORT_SILENT : PORT_BUSY;
-	case FLOW_GUEST:
-		return idle > settings->closing_timeout ? PORT_SILENT : PORT_BUSY;
-	case FLOW_SHADOWED:
-		return PORT_BUSY;
-	default:
-		return PORT_HALF_OPEN;
-	}
-}
 
 /*
  * Whether the flow's NAT source port conflicts with a listener. Replies to that port would be mistaken for new client
@@ -150,8 +70,12 @@ static __always_inline __u8 listed_source(const struct service *service, const s
 	return nth_source(service, translated_family(flow), hash_mix(0, flow->client) + try / ADDRESS_TRIES);
 }
 
-/* Computes the cost (enum port_cost) of using the source address and port in scratch->entry. */
-static __always_inline struct port_offer port_examine(struct scratch *scratch, const struct settings *settings)
+/*
+ * Computes the cost (enum port_cost) of using the source address and port in scratch->entry. With may_skip, a port in
+ * TIME-WAIT counts as busy if the search will almost certainly choose another one.
+ */
+static __always_inline struct port_offer port_examine(struct scratch *scratch, bool may_skip,
+						      const struct settings *settings)
 {
 	struct flow *flow = &scratch->entry.flow;
 	struct port_offer offer = { .port = flow->source_port, .source = flow->source, .cost = PORT_BUSY };
@@ -161,6 +85,9 @@ static __always_inline struct port_offer port_examine(struct scratch *scratch, c
 	enum port_cost cost;
 
 	if (!offer.port || (is_listener_port(offer.port, flow->protocol) && collides_with_listener(&scratch->entry)))
+		return offer;
+	cost = may_skip ? guess_time_wait_cost(&key, scratch->ports.sequence) : PORT_FRESH;
+	if (cost == PORT_MAY_COLLIDE || (cost == PORT_TIME_WAIT && scratch->ports.cheapest.cost <= cost))
 		return offer;
 	slot = slot_at(port_search(&key));
 	if (slot.flow == PORT_RESERVED)
@@ -174,6 +101,29 @@ static __always_inline struct port_offer port_examine(struct scratch *scratch, c
 	if (cost > offer.cost)
 		offer.cost = cost;
 	return offer;
+}
+
+/*
+ * Whether the latest searches for the flow's target have found nothing better than this cost, which is PORT_CLOSED or
+ * PORT_TIME_WAIT. That is normal for a busy target, and each further try would cost up to two cache misses.
+ */
+static __always_inline bool is_best_available(const struct flow *flow, enum port_cost cost)
+{
+	const struct load *load = load_of(flow->target);
+
+	return load &&
+	       (cost == PORT_CLOSED ? load->searches_without_fresh : load->searches_in_time_wait) >= FUTILE_SEARCHES;
+}
+
+/* Records the result of a search, for is_best_available(). A race between CPUs only makes the counts less exact. */
+static __always_inline void note_search(const struct flow *flow, enum port_cost cost)
+{
+	struct load *load = load_of(flow->target);
+
+	if (!load || cost > PORT_TIME_WAIT)
+		return;
+	load->searches_without_fresh = cost == PORT_FRESH ? 0 : load->searches_without_fresh + 1;
+	load->searches_in_time_wait = cost == PORT_TIME_WAIT ? load->searches_in_time_wait + 1 : 0;
 }
 
 /* Rates one candidate source port, and returns whether the search can stop. */
@@ -192,13 +142,14 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 	/* The first candidate is the port that the caller proposed, if any. All others are random. */
 	if (try || !flow->source_port)
 		flow->source_port = bpf_htons(random_source_port(settings));
-	offer = port_examine(scratch, settings);
+	offer = port_examine(scratch, try < FRESH_TRIES, settings);
 	if (offer.cost < choice->cheapest.cost)
 		choice->cheapest = offer;
 	if (offer.cost == PORT_HALF_OPEN && (!choice->half_open++ || offer.idle > choice->oldest.idle))
 		choice->oldest = offer;
 	return offer.cost == PORT_FRESH || choice->half_open >= FLOOD_SAMPLE ||
-	       (choice->cheapest.cost <= PORT_TIME_WAIT && try >= FRESH_TRIES - 1);
+	       (choice->cheapest.cost <= PORT_TIME_WAIT &&
+		(try >= FRESH_TRIES - 1 || is_best_available(flow, choice->cheapest.cost)));
 }
 
 /*
@@ -305,6 +256,7 @@ __noinline int port_choose(struct scratch *scratch)
 		return NEEDS_PROOF;
 	}
 	*flooded = 0;
+	note_search(flow, offer->cost);
 	flow->source = offer->source;
 	flow->source_port = offer->port;
 	if (is_own_vip(&scratch->entry))

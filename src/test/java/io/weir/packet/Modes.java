@@ -139,10 +139,22 @@ public record Modes(
 
     /** Empties the source port index, including its TIME-WAIT entries. */
     static void clearPortIndex(BpfObjects objects) {
+        clearPortSets(objects, PORT_SET_COUNT);
+    }
+
+    /** Empties and enlarges the source port index, which normally holds 30 ports. {@link #write} shrinks it again. */
+    static void enlargePortIndex(BpfObjects objects, int sets) {
+        clearPortSets(objects, sets);
+        try (MappedArray settings = objects.map(MapShape.SETTINGS).map()) {
+            settings.writeInt(0, NodeAbi.Settings.PORT_SETS.offset(), sets);
+        }
+    }
+
+    private static void clearPortSets(BpfObjects objects, int sets) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment id = objects.map(MapShape.PORT_INDEX).firstValue(arena);
             try (BpfMap index = MapIds.open(id.get(JAVA_INT, 0))) {
-                for (int set = 0; set < PORT_SET_COUNT; set++) {
+                for (int set = 0; set < sets; set++) {
                     index.update(SetupWriter.intSegment(set, arena), arena.allocate(PortIndex.SET_BYTES, 8));
                 }
             }

@@ -222,6 +222,14 @@ final class SourcePortRows {
                                     }
                                 })
                         .counting(Reason.NO_SOURCE_PORT),
+                Row.of("a port in TIME-WAIT goes to a SYN with a lower sequence number as a last resort", script -> {
+                    SnatConnection first = withPorts(script, 1).connect();
+                    closeFromTarget(first, 0x5000_0000);
+                    script.path().clearFlows();
+                    assertThat(sendSyn(first.withClient(OTHER_CLIENT), 0x1000_0000)
+                                    .port())
+                            .isEqualTo(first.port());
+                }),
                 Row.of("a port is still in TIME-WAIT after the record of its connection is gone", script -> {
                     SnatConnection first = withPorts(script, 1).connect();
                     closeFromTarget(first, 0x1000_0000);
@@ -248,7 +256,7 @@ final class SourcePortRows {
     }
 
     /** Sends the client's SYN. Returns a copy of {@code connection} with the NAT source port that Weir allocated. */
-    private static SnatConnection sendSyn(SnatConnection connection, int sequence) {
+    static SnatConnection sendSyn(SnatConnection connection, int sequence) {
         Packet syn = syn(connection, sequence, new byte[0]);
         Step step = connection.script().fromClient(syn).counting(Count.SYNS);
         SnatConnection halfOpen = connection.withSource(Modes.HOST, step.sourcePort());
@@ -262,7 +270,7 @@ final class SourcePortRows {
                 .with(new Tcp(connection.clientPort(), VIP.port(), SYN, sequence, 0, options, new byte[0]));
     }
 
-    private static void closeFromTarget(SnatConnection connection, int clientSequence) {
+    static void closeFromTarget(SnatConnection connection, int clientSequence) {
         PacketScript script = connection.script();
         connection.sendReply(
                 connection.reply(script.tcp(TARGET, connection.client(), FIN | ACK, TARGET_ISN + 1, clientSequence)));
