@@ -224,7 +224,7 @@ static __always_inline bool find_by_port(struct found_flow *found, hook_context 
 		return false;
 	key = port_key_of_frame(frame, packet->family);
 	if (likely(find_full_nat_by_id(found, reply_cache_guess(cache, settings, &key), packet, frame)) &&
-	    likely(state_of(found->word) == FLOW_ESTABLISHED))
+	    likely(is_in(OWNS_PORT, state_of(found->word))))
 		return true;
 	return find_full_nat_by_id(found, handle_reply_cache_miss(context, packet->family), packet, frame) &&
 	       state_of(found->word) != FLOW_NONE;

@@ -9,8 +9,8 @@
  * of its key. With any other key, it decodes to a random number, which is usually too large to be a flow id.
  *
  * Elements are never invalidated, and CPUs write them without a lock. That is safe because the caller compares the flow
- * record with the packet, and falls back to the port index. Only established flows may be taken from the cache, because
- * any other flow may have lost its port to a newer one.
+ * record with the packet, and falls back to the port index. Only flows in the states OWNS_PORT may be taken from the
+ * cache, because any other flow may have lost its port to a newer one.
  */
 #ifndef WEIR_FLOW_REPLY_CACHE_H
 #define WEIR_FLOW_REPLY_CACHE_H
@@ -19,6 +19,9 @@
 
 /* The number of adjacent elements that hold the ports of one target and source address. */
 #define REPLY_CACHE_WINDOW 32768
+
+/* A new flow can take a closing flow's port only after port_evict() has moved that flow to FLOW_REPLACED. */
+#define OWNS_PORT (STATE(FLOW_ESTABLISHED) | STATE(FLOW_CLOSING))
 
 /* Returns the cache, or NULL if the port index does not exist yet. */
 static __always_inline void *reply_cache_find(void)
@@ -78,7 +81,7 @@ __noinline int reply_cache_store(struct port_key *key, __u32 id)
 	return 0;
 }
 
-/* Returns the id of the key's established flow, or NO_FLOW after a cache miss. Not inlined, to save stack space. */
+/* Returns the id of the flow that owns the key, or NO_FLOW after a cache miss. Not inlined, to save stack space. */
 __noinline int reply_cache_lookup(struct port_key *key)
 {
 	const struct flow *flow;
@@ -88,7 +91,7 @@ __noinline int reply_cache_lookup(struct port_key *key)
 		return NO_FLOW;
 	id = reply_cache_guess(reply_cache_find(), settings_find(), key);
 	flow = flow_at(id);
-	if (!flow || flow->state != FLOW_ESTABLISHED || !has_ports(flow, key) || source_word(flow) != key->source)
+	if (!flow || !is_in(OWNS_PORT, flow->state) || !has_ports(flow, key) || source_word(flow) != key->source)
 		return NO_FLOW;
 	return id;
 }

@@ -42,6 +42,12 @@ final class ReplyCacheRows {
                     Modes.clearPortIndex(script.path().objects());
                     assertRepliesArrive(script, connections);
                 }),
+                row("finds a closing flow without the port index", script -> {
+                    SnatConnection connection = connectTwice(script).getFirst();
+                    SourcePortRows.closeFromTarget(connection, PacketScript.CLIENT_ISN + 1);
+                    Modes.clearPortIndex(script.path().objects());
+                    connection.sendReply(connection.reply(ACK));
+                }),
                 row("does not return a closed flow whose port has a new client", script -> {
                     script.setModes(FullNatRows.FULL_NAT);
                     SnatConnection closed = SnatConnection.defaults(script).connect();
