@@ -21,7 +21,7 @@ struct port_slot {
 	__u32 flow;  /* the flow's id */
 	__be16 port; /* 0: the slot was never used */
 	/*
-	 * Helps to decide when this port can be reused; see mode/source_port.h. The target may still hold the port's
+	 * Helps to decide when this port can be reused; see mode/port_cost.h. The target may still hold the port's
 	 * last connection in TIME-WAIT, and then accepts a new SYN only with a higher sequence number.
 	 * - Bits 15-11: the top 5 bits of that connection's last sequence number.
 	 * - Bits 10-0: the time at which TIME-WAIT began.

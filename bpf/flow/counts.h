@@ -14,7 +14,7 @@ static __always_inline struct connection_counts *connection_counts_of(__u32 prox
 	const struct connection_counts *zeros;
 	struct connection_counts *counts;
 
-	store_pair(&key, proxy, target);
+	store_pair(&key.proxy, proxy, target);
 	counts = bpf_map_lookup_elem(&connections, &key);
 	if (likely(counts))
 		return counts;

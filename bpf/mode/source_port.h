@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Chooses the NAT source port of a new flow. The search tries the port that port_rotation.h proposes, and
- * then random ports (RFC 6056). The port with the lowest cost wins (see enum port_cost).
+ * then random ports (RFC 6056). The port with the lowest cost wins (see port_cost.h). If recent searches have found
+ * no fresh port, the first reusable port wins.
  *
  * A port's previous connection may still be in TIME-WAIT on the target. Weir must reuse such ports anyway, or
  * each target would be limited to a few hundred connections per second.
@@ -24,13 +25,15 @@
 #include "select/listener.h"
 
 /*
- * The maximum number of source ports to try for a new flow. It is high because a busy target can have most ports in
+ * The number of source ports to examine before giving up. It is high because a busy target can have most ports in
  * TIME-WAIT. The target accepts a SYN from such a port only if the SYN's sequence number is ahead of the old
  * connection's. For a random sequence number, that chance is at most 50%.
  */
 #define PORT_TRIES 64
 #define FRESH_TRIES 8 /* after this many tries, settle for a recently used port */
-#define FUTILE_SEARCHES 8 /* after this many searches in a row without a better port, settle at once */
+/* The first FRESH_TRIES tries skip the ports that are only a last resort, so they do not count toward PORT_TRIES. */
+#define ALL_TRIES (FRESH_TRIES + PORT_TRIES)
+#define FUTILE_SEARCHES 8 /* after this many searches without a better port, accept the first reusable port */
 #define FLOOD_SAMPLE 16 /* assume a SYN flood if this many of the tried ports belong to half-open flows */
 #define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* the ports to try per NAT source address */
 #define RESERVE_TRIES 4
@@ -115,12 +118,15 @@ static __always_inline bool is_best_available(const struct flow *flow, enum port
 	       (cost == PORT_CLOSED ? load->searches_without_fresh : load->searches_in_time_wait) >= FUTILE_SEARCHES;
 }
 
-/* Records the result of a search, for is_best_available(). A race between CPUs only makes the counts less exact. */
+/*
+ * Records the result of a TCP search, for is_best_available(). All source addresses and CPUs share the counts. An
+ * inexact count costs only time or a few connections' TCP timestamps.
+ */
 static __always_inline void note_search(const struct flow *flow, enum port_cost cost)
 {
 	struct load *load = load_of(flow->target);
 
-	if (!load || cost > PORT_TIME_WAIT)
+	if (!load || flow->protocol != IPPROTO_TCP || cost > PORT_TIME_WAIT)
 		return;
 	load->searches_without_fresh = cost == PORT_FRESH ? 0 : load->searches_without_fresh + 1;
 	load->searches_in_time_wait = cost == PORT_TIME_WAIT ? load->searches_in_time_wait + 1 : 0;
@@ -245,7 +251,7 @@ __noinline int port_choose(struct scratch *scratch)
 	scratch->ports.cheapest.cost = PORT_BUSY;
 	scratch->ports.half_open = 0;
 #pragma clang loop unroll(disable)
-	for (__u32 try = 0; try < PORT_TRIES; try++)
+	for (__u32 try = 0; try < ALL_TRIES; try++)
 		if (port_try(scratch, try))
 			break;
 	offer = best_offer(&scratch->ports, settings);
@@ -277,7 +283,7 @@ __noinline bool port_is_available(struct scratch *scratch)
 		return false;
 	scratch->ports.cheapest.cost = PORT_BUSY;
 #pragma clang loop unroll(disable)
-	for (__u32 try = 0; try < PORT_TRIES && scratch->ports.cheapest.cost == PORT_BUSY; try++)
+	for (__u32 try = FRESH_TRIES; try < ALL_TRIES && scratch->ports.cheapest.cost == PORT_BUSY; try++)
 		port_try(scratch, try);
 	return scratch->ports.cheapest.cost != PORT_BUSY;
 }

@@ -76,6 +76,7 @@ static __always_inline void store_pair(void *place, __u32 first, __u32 second)
 {
 	typedef volatile __u64 __attribute__((may_alias)) pair;
 
+	_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "the first field must be in the low bits");
 	*(pair *)place = (__u64)second << 32 | first;
 }
 

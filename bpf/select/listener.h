@@ -133,6 +133,8 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 static __always_inline void listener_key_set(struct service_key *key, const struct packet *packet,
 					     const __be32 *address, __u8 family, __u32 interface)
 {
+	_Static_assert(offsetof(struct service_key, protocol) == 20 && offsetof(struct service_key, port) == 22,
+		       "the last word must hold the protocol, the family and the port");
 	store_pair(&key->address[0], address[0], address[1]);
 	store_pair(&key->address[2], address[2], address[3]);
 	store_pair(&key->interface, interface,

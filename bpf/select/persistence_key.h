@@ -25,6 +25,7 @@ static __always_inline void persistence_key_set(struct persistence_key *key, con
 		store_pair(&key->client[0], client[0] & prefix_mask(prefix), 0);
 		store_pair(&key->client[2], 0, 0);
 	}
+	_Static_assert(offsetof(struct persistence_key, family) == 20, "the last word must hold family and prefix");
 	store_pair(&key->group, options->persistence_group, family | prefix << 16);
 }
 
