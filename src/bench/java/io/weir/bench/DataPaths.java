@@ -34,13 +34,14 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
     private static final int NEW_FLOW_PACKETS = 2048;
     private static final int BURSTS = 40;
 
-    private static final int SOURCE_PORTS = 64_000;
+    /** The ports of one source address, with the default {@code net.ipv4.ip_local_port_range}. */
+    private static final int SOURCE_PORTS = 36_280;
 
-    /** A port cannot be reused for 250 ms after its connection has closed; see {@code bpf/mode/source_port.h}. */
+    /** A port cannot be reused for 250 ms after its connection has closed; see {@code bpf/mode/port_cost.h}. */
     private static final Duration PORT_REUSE_DELAY = Duration.ofMillis(300);
 
-    /** Few bursts, so that most ports stay reusable. */
-    private static final int PORT_REUSE_BURSTS = 6;
+    /** More bursts would leave too few ports that are old enough to be reused. */
+    private static final int PORT_REUSE_BURSTS = 5;
 
     /** A row counts as slower if its whole confidence interval lies above this ratio. */
     private static final double MAX_RATIO = 1.05;

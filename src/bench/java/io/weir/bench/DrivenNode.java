@@ -176,18 +176,18 @@ final class DrivenNode implements AutoCloseable {
     List<Driver.Step> shortConnection(Addresses addresses, long sequence) {
         Driver.Step syn = fromClient(Frame.toVip(addresses, Frame.SYN, sequence, 0));
         Driver.Step ack = fromClient(Frame.toVip(addresses, Frame.ACK, sequence + 1, 1001));
-        Frame fin = Frame.toVip(addresses, Frame.FIN | Frame.ACK, sequence + 1, 1002);
+        int payloadBytes = Frame.BYTES - ack.frame().withoutPayload(addresses).bytes().length;
+        Frame fin = Frame.toVip(addresses, Frame.FIN | Frame.ACK, sequence + 1, 1002 + payloadBytes);
         if (mode == Mode.DSR) {
             return List.of(syn, ack, fromClient(fin));
         }
-        int payloadBytes = Frame.BYTES - fin.withoutPayload(addresses).bytes().length;
         return List.of(
                 syn.with(Driver.NatSourceAction.RECORD),
                 reply(addresses, Frame.SYN | Frame.ACK, 1000, sequence + 1),
                 ack,
                 reply(addresses, Frame.FIN | Frame.ACK, 1001, sequence + 1),
                 fromClient(fin),
-                reply(addresses, Frame.ACK, 1002, sequence + 2 + payloadBytes));
+                reply(addresses, Frame.ACK, 1002 + payloadBytes, sequence + 2 + payloadBytes));
     }
 
     private Driver.Step reply(Addresses addresses, int flags, long sequence, long acknowledgment) {

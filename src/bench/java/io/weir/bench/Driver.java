@@ -82,7 +82,9 @@ final class Driver implements AutoCloseable {
     private final BenchObject object = BenchObject.load("driver", "drive", "nothing", "tell_time");
     private final MappedArray plans = object.map("plans").map();
     private final StructMemory plan = object.struct("plan", plans.value(0));
-    private final IdleAttachment attachment = new IdleAttachment(object.program("drive"));
+
+    /** Created by the first run, because some benchmarks only read the clock. */
+    private Optional<IdleAttachment> attachment = Optional.empty();
 
     Driver() {
         plan.set("random", 88172645463325252L);
@@ -110,6 +112,9 @@ final class Driver implements AutoCloseable {
      * @param action the XDP action that the program must return, to ensure that the intended code path is measured
      */
     double run(Plan traffic, int program, int packets, int action) {
+        if (attachment.isEmpty()) {
+            attachment = Optional.of(new IdleAttachment(object.program("drive")));
+        }
         plan.set("mask", traffic.flows() - 1);
         plan.set("pick", traffic.flowOrder().ordinal());
         plan.set("client", traffic.addresses().clientWord());
@@ -163,7 +168,7 @@ final class Driver implements AutoCloseable {
 
     @Override
     public void close() {
-        attachment.close();
+        attachment.ifPresent(IdleAttachment::close);
         plans.close();
         object.close();
     }

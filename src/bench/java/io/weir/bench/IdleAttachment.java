@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.bench;
 
-import io.weir.linux.NetworkNamespace;
 import io.weir.linux.bpf.BpfLink;
 import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.Xdp;
-import io.weir.testing.Namespaces;
 
 /**
  * Attaches an XDP program to an interface without traffic, so that BPF_PROG_TEST_RUN does not sleep.
@@ -15,21 +13,17 @@ import io.weir.testing.Namespaces;
  */
 final class IdleAttachment implements AutoCloseable {
 
-    private static final String ROLE = "idle";
-
-    private final Namespaces namespaces;
+    private final Router router;
     private final BpfLink link;
 
     IdleAttachment(BpfProgram program) {
-        this.namespaces =
-                new Namespaces(Bench.NAME, Integer.toString(program.info().id()));
+        this.router = new Router("idle" + program.info().id());
         try {
-            namespaces.create(ROLE);
-            namespaces.run(ROLE, "ip link add idle0 type veth peer name idle1");
-            this.link = NetworkNamespace.run(
-                    namespaces.path(ROLE), () -> BpfLink.xdp(program, Router.ifindex("idle0"), Xdp.Mode.NATIVE));
+            router.shell(Router.CLIENT, "ip link add idle0 type veth peer name idle1");
+            this.link =
+                    router.callIn(Router.CLIENT, () -> BpfLink.xdp(program, Router.ifindex("idle0"), Xdp.Mode.NATIVE));
         } catch (Exception e) {
-            namespaces.close();
+            router.close();
             throw new IllegalStateException("cannot attach the packet generator to an idle interface", e);
         }
     }
@@ -37,6 +31,6 @@ final class IdleAttachment implements AutoCloseable {
     @Override
     public void close() {
         link.close();
-        namespaces.close();
+        router.close();
     }
 }
