@@ -22,9 +22,10 @@ struct unlocked_read {
 
 /*
  * Starts a lock-free read of the flow with this id. Returns false if the flow has changed since the caller looked it
- * up, or if its handshake needs the slow path. For speed, call bucket_prefetch_header() early.
+ * up, or if its handshake needs the slow path; see mode_has_plain_handshake() for "answered". For speed, call
+ * bucket_prefetch_header() early.
  */
-static __always_inline bool begin_read(struct unlocked_read *read, __u32 id, __u64 word,
+static __always_inline bool begin_read(struct unlocked_read *read, __u32 id, __u64 word, __u8 answered,
 				       const struct settings *settings)
 {
 	struct flow_bucket *bucket = read->bucket = bucket_of(id);
@@ -35,7 +36,7 @@ static __always_inline bool begin_read(struct unlocked_read *read, __u32 id, __u
 	read->flow = load_after(read->inserts, &bucket->flows[way_of(id)]);
 	read->word = flow_word(read->flow);
 	read->flow = load_after(read->word, read->flow);
-	return read->word == word && mode_has_plain_handshake(read->flow) &&
+	return read->word == word && mode_has_plain_handshake(read->flow, answered) &&
 	       !has_timed_out(read->flow, settings, jiffies());
 }
 
@@ -56,6 +57,32 @@ static __always_inline bool is_sole_record(const struct unlocked_read *read, __u
 	const __u64 ways = tagged_ways(bucket, bucket->tag[way_of(id)]);
 
 	return !(ways & (ways - 1)) && !bucket->overflowed;
+}
+
+/* Whether a flow is in the bucket that its client's address and port hash to. Not inlined, to save stack space. */
+__noinline bool is_in_home_bucket(__u32 id)
+{
+	const struct flow_bucket *bucket = bucket_of(id);
+	const struct flow *flow;
+
+	if (!bucket)
+		return false;
+	flow = &bucket->flows[way_of(id)];
+	return id >> WAY_BITS == flow_home(settings_find(), 0, flow->family,
+					   flow->family == FAMILY_V6 ? addresses_in(bucket, id)->client : &flow->client,
+					   flow->client_port, flow->protocol)
+					 .bucket;
+}
+
+/*
+ * Guards against a forged reply: it must arrive on the interface that leads to the target. Also returns false if the
+ * cached route is stale, so that the slow path decides.
+ */
+static __always_inline bool arrives_from_target(hook_context *context, const struct target_counters *counters,
+						const struct settings *settings)
+{
+	return counters && hop_is_current(&counters->hop, settings) &&
+	       counters->hop.interface == bond_of(context->ingress_ifindex);
 }
 
 /*
@@ -119,7 +146,6 @@ static __always_inline __u64 word_after_first_reply(__u64 word)
 __noinline bool accept_first_reply(hook_context *context, __u32 id, __u64 word, __u32 family)
 {
 	const struct settings *settings = settings_find();
-	const struct target_counters *counters;
 	struct unlocked_read read;
 	const struct tcphdr *tcp;
 	union hop_words hop;
@@ -127,30 +153,29 @@ __noinline bool accept_first_reply(hook_context *context, __u32 id, __u64 word, 
 	struct flow update;
 	bool is_written;
 
-	if (strips_vlan_tags(context->ingress_ifindex) || !begin_read(&read, id, word, settings))
+	if (strips_vlan_tags(context->ingress_ifindex) || !begin_read(&read, id, word, 0, settings))
 		return false;
 	/* If a UDP flow is at least one second old, a reply establishes it, which only the slow path can do. */
 	if (state_of(word) != FLOW_SYN_SENT && (state_of(word) != FLOW_UDP_NEW || is_a_second_old(read.flow, settings)))
 		return false;
-	/*
-	 * Guard against a forged reply: it must arrive on the interface that leads to the target. If the cached route
-	 * is stale or uses another interface, let the slow path decide.
-	 */
-	counters = counters_of(read.flow->target);
-	if (!counters || !hop_is_current(&counters->hop, settings) ||
-	    counters->hop.interface != bond_of(context->ingress_ifindex))
+	if (!arrives_from_target(context, counters_of(read.flow->target), settings))
 		return false;
 	/*
 	 * A client can use one source port for several VIPs, and a plain NAT reply does not contain the VIP. If several
-	 * flows could match, let the slow path choose.
+	 * flows could match, let the slow path choose. With a PROXY header, it must also end the client's older flows.
 	 */
-	if (!mode_translates_source(read.flow) && !is_sole_record(&read, id))
+	if ((!mode_translates_source(read.flow) || mode_header_is_pending(read.flow)) && !is_sole_record(&read, id))
 		return false;
 	if (family == FAMILY_V4 ? !read_matching_packet(&read, context, &packet, FAMILY_V4, DIRECTION_REPLY) :
 				  !read_matching_packet(&read, context, &packet, FAMILY_V6, DIRECTION_REPLY))
 		return false;
 	tcp = tcp_header(context, &packet);
-	if (!tcp || !find_hop_to_client(&hop.hop, context, &packet, read.flow, settings))
+	if (!tcp)
+		return false;
+	if (unlikely(mode_header_is_pending(read.flow)) &&
+	    (!acknowledges_shifted_syn(tcp, read.flow) || !is_in_home_bucket(id)))
+		return false;
+	if (!find_hop_to_client(&hop.hop, context, &packet, read.flow, settings))
 		return false;
 	/* Prepare the new values here, because BPF allows no calls while a lock is held. */
 	client_hop_store(&update, word, &hop, settings);
@@ -222,35 +247,29 @@ static __always_inline bool is_final_ack(const struct unlocked_read *read, hook_
 	return !is_for_own_server_inline(context, &packet);
 }
 
-/* Marks a flow as established. Returns false, and leaves the flow unchanged, if the packet needs the slow path. */
-__noinline bool accept_final_ack(hook_context *context, __u32 id, __u64 word, __u32 family)
+/* Whether a rate limit that counts handshakes allows this one; see take_handshake_token(). */
+static __always_inline bool is_within_handshake_rate(__u32 id, const struct settings *settings)
 {
-	const struct settings *settings = settings_find();
-	struct target_counters *counters;
-	struct unlocked_read read;
+	return !(settings->flags & (SETTINGS_PROVEN_SOURCES | SETTINGS_PROVEN_TARGETS)) || take_handshake_token(id);
+}
+
+/* Marks a flow as established, and counts it. Returns false if the flow has changed since begin_read(). */
+static __always_inline bool confirm_if_unchanged(const struct unlocked_read *read, __u32 id,
+						 struct target_counters *counters, const struct settings *settings)
+{
+	const __u64 word = word_after_handshake(read->word);
 	const __u32 now = jiffies();
 	struct flow copy;
 
-	if (strips_vlan_tags(context->ingress_ifindex) || !begin_read(&read, id, word, settings))
-		return false;
-	counters = counters_of(read.flow->target);
-	if (!counters || !target_hop_is_fresh(counters, settings, now) ||
-	    !(family == FAMILY_V4 ? is_final_ack(&read, context, FAMILY_V4, &counters->hop) :
-				    is_final_ack(&read, context, FAMILY_V6, &counters->hop)) ||
-	    !has_capacity_for(read.flow, settings) || !is_sole_record(&read, id))
-		return false;
-	if (settings->flags & (SETTINGS_PROVEN_SOURCES | SETTINGS_PROVEN_TARGETS) && !take_handshake_token(id))
-		return false;
-	bpf_spin_lock(&read.bucket->lock);
-	if (!is_unchanged(&read)) {
-		bpf_spin_unlock(&read.bucket->lock);
+	bpf_spin_lock(&read->bucket->lock);
+	if (!is_unchanged(read)) {
+		bpf_spin_unlock(&read->bucket->lock);
 		return false;
 	}
-	copy = *read.flow;
-	word = word_after_handshake(word);
-	flow_reset_for_confirm(read.flow, now);
-	record_set_state(read.bucket, way_of(id), word);
-	bpf_spin_unlock(&read.bucket->lock);
+	copy = *read->flow;
+	flow_reset_for_confirm(read->flow, now);
+	record_set_state(read->bucket, way_of(id), word);
+	bpf_spin_unlock(&read->bucket->lock);
 	/* Decrement the count of half-open flows, as record_store() does in the slow path. */
 	per_cpu_add(&counters->half_open, -1);
 	count_handshake(counters, flow_proxy(&copy), copy.target, HANDSHAKE_COMPLETED);
@@ -259,6 +278,28 @@ __noinline bool accept_final_ack(hook_context *context, __u32 id, __u64 word, __
 	if (settings->flags & SETTINGS_TOTALS)
 		totals_flush(id, DIRECTION_FORWARD, 0);
 	return true;
+}
+
+/*
+ * Marks a flow without a PROXY header as established. Returns false, and leaves the flow unchanged, if the packet needs
+ * the slow path.
+ */
+__noinline bool accept_final_ack(hook_context *context, __u32 id, __u64 word, __u32 family)
+{
+	const struct settings *settings = settings_find();
+	struct target_counters *counters;
+	struct unlocked_read read;
+
+	if (strips_vlan_tags(context->ingress_ifindex) || !begin_read(&read, id, word, 0, settings) ||
+	    read.flow->mode & MODE_PROXY)
+		return false;
+	counters = counters_of(read.flow->target);
+	if (!counters || !target_hop_is_fresh(counters, settings, jiffies()) ||
+	    !(family == FAMILY_V4 ? is_final_ack(&read, context, FAMILY_V4, &counters->hop) :
+				    is_final_ack(&read, context, FAMILY_V6, &counters->hop)) ||
+	    !has_capacity_for(read.flow, settings) || !is_sole_record(&read, id))
+		return false;
+	return is_within_handshake_rate(id, settings) && confirm_if_unchanged(&read, id, counters, settings);
 }
 
 #endif

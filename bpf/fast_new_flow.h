@@ -8,6 +8,7 @@
 
 #include "fast_insert.h"
 #include "open_flow.h"
+#include "proxy/xdp.h"
 
 /*
  * Reads the headers of a packet that opens a flow or continues its handshake, and returns the frame. Returns NULL if
@@ -125,9 +126,6 @@ __noinline int create_flow(hook_context *context, __u32 family)
 	    (service->flags & SERVICE_DSR && is_for_own_server_inline(context, packet)) ||
 	    select_target(packet, service, settings, &scratch->choice, &index))
 		return SLOW_PATH;
-	/* Defer only now, so that XDP still drops a flood from denied clients. */
-	if (mode_sends_header(service) && !is_udp(packet))
-		return FAST_DEFER;
 	target = target_at(index);
 	counters = reachable_target(packet, index, settings);
 	if (!counters || !mode_reaches(service->flags, target, packet->family) ||
@@ -138,6 +136,9 @@ __noinline int create_flow(hook_context *context, __u32 family)
 	if (!mode_choose_fast(context, packet, entry, service, target) ||
 	    !fits_with_tunnel(packet, &entry->flow, &counters->hop))
 		return SLOW_PATH;
+	if (mode_sends_header(service) && !is_udp(packet) &&
+	    !begin_flow_with_header(context, packet, &entry->flow, service))
+		return FAST_DEFER;
 	inserted = insert_within_limits(scratch, settings);
 	if (inserted == FIRST_REFUSED)
 		return SLOW_PATH;

@@ -10,8 +10,8 @@
  * Any step can give up, and leave the rest of the work to the slow path. This is safe even if the
  * fast path has already updated the flow: to the slow path, the packet just looks like a retransmission.
  *
- * Only TC can send a PROXY header. Packets of such a handshake go straight to TC, because the slow path would only
- * repeat the lookup and then defer them.
+ * fast_proxy_header.h replaces step 2 for the last two packets of a handshake with a PROXY header. If it gives up, the
+ * packet goes straight to TC, because the slow path would only repeat the lookup and then defer the packet.
  *
  * For speed, steps 1 and 3 are inlined for each address family and direction. Inlining keeps the variables in
  * registers, and saves about 15 ns per call on CPUs that need return thunks against Spectre.
@@ -22,7 +22,7 @@
 #define WEIR_FAST_PATH_H
 
 #include "fast_datagram.h"
-#include "fast_handshake.h"
+#include "fast_proxy_header.h"
 
 /*
  * Whether the sender has left the TCP or UDP checksum for the NIC to finish (CHECKSUM_PARTIAL).
@@ -117,13 +117,20 @@ static __always_inline int forward_request(hook_context *context, struct packet 
 			/* accept_final_ack() needs the bucket's header, so let it load during the checks below. */
 			if (bucket)
 				bucket_prefetch_header(bucket);
-			if (!is_for_xdp(context, packet, frame, may_be_partial, settings) ||
-			    mode_header_is_pending(found.flow))
+			if (!is_for_xdp(context, packet, frame, may_be_partial, settings))
 				return XDP_PASS;
-			if (!is_in(IN_HANDSHAKE, state_of(found.word)) ||
-			    !accept_final_ack(context, found.id, found.word, packet->family))
+			if (mode_header_is_pending(found.flow)) {
+				if (!replace_ack_with_header(context, found.id, found.word, packet->family))
+					return XDP_PASS;
+				frame = frame_of(context, packet->family); /* resizing invalidates packet pointers */
+				if (!frame)
+					return FAST_REWRITE_FAILED;
+			} else if (is_in(IN_HANDSHAKE, state_of(found.word)) &&
+				   accept_final_ack(context, found.id, found.word, packet->family)) {
+				found.word = word_after_handshake(found.word);
+			} else {
 				return SLOW_PATH;
-			found.word = word_after_handshake(found.word);
+			}
 		} else if (!is_for_xdp(context, packet, frame, may_be_partial, settings)) {
 			return XDP_PASS;
 		}
@@ -169,10 +176,16 @@ static __always_inline int forward_reply(hook_context *context, struct packet *p
 	if (unlikely(packet->tcp_flags & TCP_SYN) || unlikely(!is_established_without_flags(found.word))) {
 		const bool is_first_reply = packet->tcp_flags & TCP_SYN || state_of(found.word) == FLOW_UDP_NEW;
 
-		if (mode_header_is_pending(found.flow))
-			return XDP_PASS;
-		if (!is_first_reply || !accept_first_reply(context, found.id, found.word, packet->family))
+		if (is_first_reply) {
+			if (!accept_first_reply(context, found.id, found.word, packet->family))
+				return mode_header_is_pending(found.flow) ? XDP_PASS : SLOW_PATH;
+		} else if (!mode_header_is_pending(found.flow)) {
 			return SLOW_PATH;
+		} else if (accept_header_ack(context, found.id, found.word, packet->family)) {
+			found.word = word_after_handshake(found.word);
+		} else {
+			return XDP_PASS;
+		}
 	}
 	return forward_found(context, packet, frame, &found, DIRECTION_REPLY, settings);
 }

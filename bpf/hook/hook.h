@@ -40,7 +40,7 @@ static __always_inline bool hook_may_miss_vlan(const struct packet *packet);
  */
 static __always_inline bool must_defer_to_tc(const struct packet *packet, const struct hop *hop);
 
-/* Whether the current hook (XDP or TC) can send a PROXY protocol header to the target. */
+/* Whether the pipeline can send a PROXY protocol header at the current hook. In XDP, only the fast path can. */
 static __always_inline bool hook_sends_headers(void);
 
 /*
@@ -76,7 +76,7 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 
 /*
  * Handles a packet of a flow whose target has not yet acknowledged the PROXY header. The TC version is in
- * proxy/handshake.h.
+ * proxy/handshake.h, and the XDP version in proxy/xdp.h.
  */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress);
 

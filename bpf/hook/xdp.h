@@ -52,14 +52,6 @@ static __always_inline bool hook_sends_headers(void)
 	return false;
 }
 
-static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress)
-{
-	(void)context;
-	(void)scratch;
-	(void)egress;
-	return STEP_DEFER;
-}
-
 static __always_inline enum step hook_guard_probe(hook_context *context, struct scratch *scratch)
 {
 	(void)context;

@@ -12,11 +12,14 @@
 #include "mode/proxy_protocol.h"
 #include "mode/splice.h"
 
-/* Whether the fast path can handle this handshake. Anything unusual, such as a refused SYN, needs the slow path. */
-static __always_inline bool mode_has_plain_handshake(const struct flow *flow)
+/*
+ * Whether the fast path can handle this handshake. Anything unusual, such as a refused SYN, needs the slow path.
+ * "answered" is the value of flow.answered that the caller expects in NAT and full NAT.
+ */
+static __always_inline bool mode_has_plain_handshake(const struct flow *flow, __u8 answered)
 {
-	return !(flow->mode & (MODE_CROSS_FAMILY | MODE_PROXY | MODE_SPLICED)) &&
-	       flow->answered == (is_dsr(flow) ? ANSWERED_UNPROVEN : 0);
+	return !(flow->mode & (MODE_CROSS_FAMILY | MODE_PROXY_V1 | MODE_SPLICED)) &&
+	       flow->answered == (is_dsr(flow) ? ANSWERED_UNPROVEN : answered);
 }
 
 /* Whether a listener uses only plain NAT, without SNI routing, hairpin or the PROXY protocol. */
@@ -114,10 +117,7 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 		dsr_begin(flow, &scratch->service, target, tcp);
 		return REASON_NONE;
 	}
-	if (tcp && flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)) {
-		flow->mode |= flags & SERVICE_PROXY_V1 ? MODE_PROXY_V1 : MODE_PROXY_V2;
-		set_first_sequence(flow, bpf_ntohl(tcp->seq) + 1);
-	}
+	header_begin(flow, flags, tcp);
 	/*
 	 * Full NAT and the PROXY protocol need state from the handshake, so they cannot pick up a connection
 	 * mid-stream.

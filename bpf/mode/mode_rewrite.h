@@ -73,7 +73,7 @@ static __always_inline __u32 mode_translate_syn(hook_context *context, const str
 {
 	__u32 delta = mode & MODE_NO_TIMESTAMPS ? option_erase(context, packet->transport, OPTION_TIMESTAMPS) : 0;
 
-	/* TCP Fast Open would let the client send data ahead of the PROXY header. */
+	/* TCP Fast Open would let the client send data ahead of the PROXY header. XDP leaves such a SYN to TC. */
 	if (hook_sends_headers() && mode & MODE_PROXY)
 		delta += option_erase(context, packet->transport, OPTION_FAST_OPEN) +
 			 option_erase(context, packet->transport, OPTION_EXPERIMENT);
@@ -93,7 +93,7 @@ __noinline int mode_translate(hook_context *context, struct scratch *scratch)
 	delta = scratch->rewrite.mode & MODE_SPLICED ? splice_packet(context, &scratch->packet, &scratch->rewrite) : 0;
 	if (is_syn(&scratch->packet))
 		delta += mode_translate_syn(context, &scratch->packet, scratch->rewrite.mode);
-	return hook_sends_headers() ? delta + header_shift_packet(context, &scratch->packet, &scratch->rewrite) : delta;
+	return delta + header_shift_packet(context, &scratch->packet, &scratch->rewrite);
 }
 
 /*
@@ -105,8 +105,13 @@ static __always_inline bool mode_translate_fast(struct tcphdr *tcp, const struct
 	const struct rewrite rewrite = { .sequence_offset = flow->sequence_offset, .scales = flow->scales };
 	const bool forward = direction == DIRECTION_FORWARD;
 
-	if (likely(!is_spliced(flow)))
+	if (likely(!(flow->mode & (MODE_SPLICED | MODE_PROXY_V2))))
 		return true;
+	if (!is_spliced(flow)) {
+		if (tcp->syn)
+			*delta = header_shift_segment(tcp, direction, proxy_v2_length(flow->family));
+		return true;
+	}
 	if (forward && tcp->doff * 4 > sizeof(*tcp)) /* only the slow path can translate SACK options */
 		return false;
 	*delta = splice_header(tcp, &rewrite, forward);

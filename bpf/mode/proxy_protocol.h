@@ -8,7 +8,7 @@
  * keeps its original sequence numbers.
  *
  * The flow stays half open until the target has acknowledged the header. After that, the fast path and peer nodes treat
- * it like any other flow. proxy/handshake.h implements the steps.
+ * it like any other flow. proxy/handshake.h implements the steps, and proxy/xdp.h their common case in XDP.
  */
 #ifndef WEIR_MODE_PROXY_PROTOCOL_H
 #define WEIR_MODE_PROXY_PROTOCOL_H
@@ -41,6 +41,22 @@ static __always_inline bool may_have_data(const struct packet *packet, const str
 	       tcp_payload_length(packet, tcp);
 }
 
+/* Makes a new flow send a PROXY header, if its listener's flags ask for one. "tcp" is the flow's first segment. */
+static __always_inline void header_begin(struct flow *flow, __u32 service_flags, const struct tcphdr *tcp)
+{
+	if (!tcp || !(service_flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)))
+		return;
+	flow->mode |= service_flags & SERVICE_PROXY_V1 ? MODE_PROXY_V1 : MODE_PROXY_V2;
+	set_first_sequence(flow, bpf_ntohl(tcp->seq) + 1);
+}
+
+/* Whether the packet is the flow's own SYN, without data. No other SYN may reach the target before the header. */
+static __always_inline bool is_empty_first_syn(const struct packet *packet, const struct tcphdr *tcp,
+					       const struct flow *flow)
+{
+	return is_syn(packet) && !may_have_data(packet, tcp) && bpf_ntohl(tcp->seq) + 1 == first_sequence(flow);
+}
+
 /* The length of the entry's PROXY header, or 0 if it has none. */
 static __always_inline __u32 header_length(struct flow_entry *entry)
 {
@@ -54,16 +70,20 @@ static __always_inline bool acknowledges_header(const struct flow *flow, __u32 a
 }
 
 /* Shifts a handshake packet's sequence numbers to make room for the PROXY header. Returns the checksum delta. */
+static __always_inline __u32 header_shift_segment(struct tcphdr *tcp, enum direction direction, __u32 length)
+{
+	if (direction == DIRECTION_FORWARD)
+		return sequence_add(&tcp->seq, -length);
+	return tcp->ack ? sequence_add(&tcp->ack_seq, length) : 0;
+}
+
+/* Applies rewrite->header_shift to a packet. Returns the checksum delta. */
 static __always_inline __u32 header_shift_packet(hook_context *context, const struct packet *packet,
 						 const struct rewrite *rewrite)
 {
 	struct tcphdr *tcp = tcp_header(context, packet);
 
-	if (!tcp || !rewrite->header_shift)
-		return 0;
-	if (rewrite->direction == DIRECTION_FORWARD)
-		return sequence_add(&tcp->seq, -rewrite->header_shift);
-	return tcp->ack ? sequence_add(&tcp->ack_seq, rewrite->header_shift) : 0;
+	return tcp && rewrite->header_shift ? header_shift_segment(tcp, rewrite->direction, rewrite->header_shift) : 0;
 }
 
 /*

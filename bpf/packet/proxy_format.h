@@ -113,24 +113,42 @@ static __always_inline __u32 append_v1(struct answer *answer, __u32 at, struct f
 	return append_byte(answer, append_byte(answer, at, '\r'), '\n');
 }
 
+static __always_inline __u32 proxy_v2_length(__u8 family)
+{
+	return family == FAMILY_V4 ? 28 : 52;
+}
+
+/* Writes a version 2 header, which takes proxy_v2_length() bytes. */
+static __always_inline void proxy_v2_write(__be32 *header, __u8 family, const __be32 *client, __be16 client_port,
+					   const __be32 *vip, __be16 vip_port)
+{
+	const __be32 ports = client_port | (__u32)vip_port << 16;
+
+	/* The signature. */
+	header[0] = bpf_htonl(0x0d0a0d0a);
+	header[1] = bpf_htonl(0x000d0a51);
+	header[2] = bpf_htonl(0x5549540a);
+	/* The next word has the version and the PROXY command, the family and TCP, and the remaining length. */
+	if (family == FAMILY_V4) {
+		header[3] = bpf_htonl(0x2111000c);
+		header[4] = client[0];
+		header[5] = vip[0];
+		header[6] = ports;
+	} else {
+		header[3] = bpf_htonl(0x21210024);
+		__builtin_memcpy(&header[4], client, sizeof(struct in6_addr));
+		__builtin_memcpy(&header[8], vip, sizeof(struct in6_addr));
+		header[12] = ports;
+	}
+}
+
 static __always_inline __u32 append_v2(struct answer *answer, __u32 at, const struct flow_entry *entry)
 {
-	const bool v4 = entry->flow.family == FAMILY_V4;
+	const struct flow *flow = &entry->flow;
 
-	/*
-	 * The first 16 bytes of a version 2 header:
-	 * - 12 bytes: the signature
-	 * - 1 byte: the version and the PROXY command
-	 * - 1 byte: the address family and the protocol, TCP
-	 * - 2 bytes: the length of the remaining header
-	 */
-	at = append(answer, at, &(__be64){ bpf_cpu_to_be64(0x0d0a0d0a000d0a51) }, 8);
-	at = append(answer, at, &(__be64){ bpf_cpu_to_be64(v4 ? 0x5549540a2111000c : 0x5549540a21210024) }, 8);
-	if (v4)
-		at = append(answer, append(answer, at, entry->addresses.client, 4), entry->addresses.vip, 4);
-	else
-		at = append(answer, append(answer, at, entry->addresses.client, 16), entry->addresses.vip, 16);
-	return append(answer, append(answer, at, &entry->flow.client_port, 2), &entry->flow.vip_port, 2);
+	proxy_v2_write((__be32 *)(answer->packet + at_most(at, PROXY_OFFSETS)), flow->family, entry->addresses.client,
+		       flow->client_port, entry->addresses.vip, flow->vip_port);
+	return at + proxy_v2_length(flow->family);
 }
 
 /*

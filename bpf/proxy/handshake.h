@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Delivers a flow's PROXY header to the target; see mode/proxy_protocol.h. This code runs only at the TC hook, because
- * XDP cannot clone packets.
+ * XDP cannot clone packets. XDP handles the common case of a version 2 header itself; see fast_proxy_header.h.
  *
  * Sending: Weir replaces the client's first packet after the SYN-ACK with the header. That packet is usually an empty
  * ACK. So the header arrives even if the client waits for the server to speak first, as in SMTP.
@@ -120,7 +120,7 @@ __noinline enum step track_request_before_header(hook_context *context, struct s
 		mode_request_confirms(context, &scratch->packet, &scratch->entry);
 		return was_sent ? STEP_TRANSLATE : pass_shifted(scratch);
 	}
-	if (is_syn(&scratch->packet) && !has_data && bpf_ntohl(tcp->seq) + 1 == first_sequence(flow))
+	if (is_empty_first_syn(&scratch->packet, tcp, flow))
 		return pass_shifted(scratch);
 	if (!completes_handshake(tcp, flow))
 		return refuse(scratch, REASON_HEADER_PENDING);

@@ -34,7 +34,7 @@ final class DataPathArchitectureTest {
             "hook/.*|sni/.*|proxy/.*|order/.*",
             "[^/]*");
 
-    private static final Pattern XDP_ONLY_HEADERS = Pattern.compile("hook/xdp\\.h|fast_\\w+\\.h");
+    private static final Pattern XDP_ONLY_HEADERS = Pattern.compile("(hook|proxy)/xdp\\.h|fast_\\w+\\.h");
     private static final Pattern MODE_AWARE_FILES =
             Pattern.compile("mode/.*|sni/.*|proxy/.*|order/.*|weir_hello\\.bpf\\.c");
     private static final List<String> INITIAL_STATES = List.of(

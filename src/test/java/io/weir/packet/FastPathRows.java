@@ -14,7 +14,6 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.linux.bpf.BpfMap;
-import io.weir.linux.bpf.Cpus;
 import io.weir.linux.bpf.TestRun;
 import io.weir.model.Cidr;
 import io.weir.model.ControlPlane.Rate;
@@ -28,13 +27,11 @@ import io.weir.stats.Reason;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -44,9 +41,6 @@ import java.util.stream.Stream;
 final class FastPathRows {
 
     private static final Field REWRITE = Layout.of("scratch").field("rewrite");
-    private static final Field HOP = Layout.of("target_counters").field("hop");
-    private static final Field HOP_CHECKED = Layout.of("target_counters").field("hop_checked");
-    private static final Field GENERATION = Layout.of("hop").field("generation");
 
     private FastPathRows() {}
 
@@ -210,7 +204,7 @@ final class FastPathRows {
     }
 
     private static void assertPassesIfTagsAreStripped(PacketScript script, Side side, Packet packet) {
-        shareNextHops(script.path().objects().map(MapShape.TARGET_COUNTERS));
+        NextHopCache.share(script.path());
         markInterfacesSpecial(script);
         toggleTagStripping(script);
         Hook.Verdict verdict = xdpVerdict(script, side, packet);
@@ -218,14 +212,7 @@ final class FastPathRows {
         assertThat(verdict).isEqualTo(Hook.Verdict.PASSED);
     }
 
-    private static void assertPassesWithoutSlowPath(PacketScript script, Side side, Packet packet) {
-        Runnable passes = () -> assertThat(xdpVerdict(script, side, packet)).isEqualTo(Hook.Verdict.PASSED);
-        // The slow path sets this field first, whereas it may defer a packet before it writes the rewrite.
-        assertThat(writesScratchField(script, Layout.of("scratch").field("may_be_reply"), passes))
-                .isFalse();
-    }
-
-    private static Hook.Verdict xdpVerdict(PacketScript script, Side side, Packet packet) {
+    static Hook.Verdict xdpVerdict(PacketScript script, Side side, Packet packet) {
         return Hook.XDP.verdict(
                 script.path().runProgram(Hook.XDP, side, packet.frame(), 0).action());
     }
@@ -274,17 +261,6 @@ final class FastPathRows {
                     last.confirming(TARGET).sent(script.forwarded(ack));
                     assertInvalidCopiesPass(script, Side.CLIENTS, ack);
                     assertInvalidCopiesPass(script, Side.SERVERS, script.tcp(TARGET, CLIENT, ACK));
-                }),
-                row("passes the handshake of a PROXY protocol connection straight to TC", script -> {
-                    var connection = ProxyProtocolRows.ProxiedConnection.v2(script);
-                    assertPassesWithoutSlowPath(script, Side.CLIENTS, script.syn(CLIENT, VIP));
-                    connection.sendSyn();
-                    assertPassesWithoutSlowPath(script, Side.SERVERS, script.synAck(TARGET, CLIENT));
-                    connection.sendSynAck();
-                    assertPassesWithoutSlowPath(script, Side.CLIENTS, script.tcp(CLIENT, VIP, ACK));
-                    connection.expectHeader(ACK, ProxyProtocolRows.EMPTY);
-                    assertPassesWithoutSlowPath(script, Side.SERVERS, script.tcp(TARGET, CLIENT, ACK));
-                    connection.acknowledgeHeader();
                 }),
                 row("lets XDP drop a denied SYN for a PROXY protocol listener", script -> {
                     script.setModes(Modes.of(Flag.PROXY_V2));
@@ -335,7 +311,7 @@ final class FastPathRows {
 
     /** Makes several invalid copies of a valid packet. XDP must pass each copy to the kernel unchanged. */
     private static void assertInvalidCopiesPass(PacketScript script, Side side, Packet valid) {
-        shareNextHops(script.path().objects().map(MapShape.TARGET_COUNTERS));
+        NextHopCache.share(script.path());
         byte[] truncated = Arrays.copyOf(valid.frame(), valid.frame().length - 1);
         byte[] expired = valid.withTtl(1).frame();
         byte[] otherHost =
@@ -363,34 +339,15 @@ final class FastPathRows {
         return writesScratchField(script, REWRITE, packets);
     }
 
-    private static boolean writesScratchField(PacketScript script, Field field, Runnable packets) {
-        shareNextHops(script.path().objects().map(MapShape.TARGET_COUNTERS));
+    static boolean writesScratchField(PacketScript script, Field field, Runnable packets) {
+        NextHopCache.share(script.path());
         BpfMap scratch = script.path().objects().map(MapShape.SCRATCH);
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment before = arena.allocate(scratch.valueSize(), 8).fill(DataPath.POISON);
             scratch.update(SetupWriter.intSegment(0, arena), before);
             script.path().withoutPoison(packets);
-            return perCpuValues(scratch, scratch.firstValue(arena))
+            return NextHopCache.perCpuValues(scratch, scratch.firstValue(arena))
                     .anyMatch(after -> field.slice(after, 0).mismatch(field.slice(before, 0)) >= 0);
         }
-    }
-
-    /**
-     * Copies each target's most recently cached next hop to all CPUs. The cache is per CPU, and the test thread may
-     * move between CPUs.
-     */
-    private static void shareNextHops(BpfMap counters) {
-        TargetArrays.rewrite(
-                counters,
-                value -> perCpuValues(counters, value)
-                        .max(Comparator.comparingLong(cpu -> GENERATION.get(HOP.slice(cpu, 0))))
-                        .ifPresent(cached -> perCpuValues(counters, value).forEach(cpu -> {
-                            HOP.slice(cpu, 0).copyFrom(HOP.slice(cached, 0));
-                            HOP_CHECKED.set(cpu, HOP_CHECKED.get(cached));
-                        })));
-    }
-
-    private static Stream<MemorySegment> perCpuValues(BpfMap map, MemorySegment value) {
-        return IntStream.range(0, Cpus.possible()).mapToObj(cpu -> value.asSlice((long) cpu * map.cpuStride()));
     }
 }

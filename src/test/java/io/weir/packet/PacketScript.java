@@ -36,6 +36,7 @@ public final class PacketScript {
     private Setup setup = Setup.defaults();
     private Step uncheckedStep;
     private boolean usesSni;
+    private boolean keepsNextHops;
 
     PacketScript(Family family, Hook hook, DataPath path) {
         this.family = family;
@@ -83,6 +84,16 @@ public final class PacketScript {
     /** Replaces the targets of the default target group, {@link Setup#GROUP}. */
     public void setTargets(Role... targets) {
         configure(current -> current.withTargets(Setup.GROUP, targets));
+    }
+
+    /**
+     * Caches the default target's next hop, and keeps it valid through changes of the configuration. So even the first
+     * packet of a test can take the XDP fast path. Call this before the test sends any packet.
+     */
+    void keepNextHopCached() {
+        handshake(Role.OTHER_CLIENT, Role.VIP, Role.TARGET);
+        path.clearFlows();
+        keepsNextHops = true;
     }
 
     public void advanceTime(double seconds) {
@@ -177,6 +188,9 @@ public final class PacketScript {
     /** Sends a frame at the given hook. {@code gsoSize} is the GSO segment size, or 0 for none. */
     public Step injectAt(Hook entryHook, Side side, byte[] frame, int gsoSize) {
         finish();
+        if (keepsNextHops) {
+            NextHopCache.revalidate(path);
+        }
         DataPath.Outcome outcome = path.run(entryHook, side, frame, gsoSize);
         // SNI routing uses random SYN cookies, so a TCP checksum may be zero by chance. Accept both one's complement
         // forms of zero: 0xffff and 0x0000.

@@ -30,6 +30,7 @@ final class ProxyProtocolRows {
 
     private static final Modes V1 = Modes.of(Flag.PROXY_V1);
     private static final Modes V2 = Modes.of(Flag.PROXY_V2);
+    static final Modes FULL_NAT_V2 = Modes.of(Flag.FULL_NAT, Flag.PROXY_V2);
     static final byte[] EMPTY = {};
     static final byte[] DATA = {'h', 'i'};
     static final byte[] TIMESTAMP_OPTION = HexFormat.of().parseHex("0101080a0000000700000009");
@@ -39,6 +40,14 @@ final class ProxyProtocolRows {
 
     /** A test connection from CLIENT in NAT mode, together with the PROXY header that its target must receive. */
     record ProxiedConnection(PacketScript script, byte[] header) {
+
+        static ProxiedConnection v1(PacketScript script) {
+            script.setModes(V1);
+            String line = script.isV4()
+                    ? "PROXY TCP4 192.0.2.10 203.0.113.1 40000 80\r\n"
+                    : "PROXY TCP6 2001:db8:c::10 2001:db8:a::1 40000 80\r\n";
+            return new ProxiedConnection(script, line.getBytes(StandardCharsets.US_ASCII));
+        }
 
         static ProxiedConnection v2(PacketScript script) {
             script.setModes(V2);
@@ -130,11 +139,7 @@ final class ProxyProtocolRows {
                         })
                         .atAllHooks(),
                 Row.of("version 1 is a line of text", script -> {
-                    script.setModes(V1);
-                    String line = script.isV4()
-                            ? "PROXY TCP4 192.0.2.10 203.0.113.1 40000 80\r\n"
-                            : "PROXY TCP6 2001:db8:c::10 2001:db8:a::1 40000 80\r\n";
-                    new ProxiedConnection(script, line.getBytes(StandardCharsets.US_ASCII)).connect();
+                    ProxiedConnection.v1(script).connect();
                 }),
                 Row.of("version 1 writes IPv6 addresses as RFC 5952 does", script -> {
                             script.setModes(V1);
@@ -156,21 +161,8 @@ final class ProxyProtocolRows {
                         })
                         .in(Family.V6),
                 Row.of("in full NAT the header names the client, and the packet has the NAT source", script -> {
-                    script.setModes(Modes.of(Flag.FULL_NAT, Flag.PROXY_V2));
-                    ProxiedConnection proxied = new ProxiedConnection(script, v2Header(script.family()));
-                    SnatConnection snat = SnatConnection.defaults(script);
-                    int length = proxied.header().length;
-                    proxied.syn(CLIENT_ISN)
-                            .sent(snat.forwarded(proxied.request(SYN, CLIENT_ISN - length, EMPTY, EMPTY)));
-                    script.fromTarget(snat.reply(proxied.reply(SYN | ACK, FIRST_SEQ - length)))
-                            .sent(snat.returned(proxied.reply(SYN | ACK, FIRST_SEQ)));
-                    script.fromClient(proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, EMPTY))
-                            .sent(snat.forwarded(proxied.headerSegment()));
-                    script.fromTarget(snat.reply(proxied.reply(ACK, FIRST_SEQ)))
-                            .counting(Count.HANDSHAKES)
-                            .confirming(TARGET)
-                            .sent(snat.returned(proxied.reply(ACK, FIRST_SEQ)));
-                    snat.exchangeData();
+                    script.setModes(FULL_NAT_V2);
+                    connectWithFullNat(script);
                 }),
                 Row.of("the header is repeated until it is acknowledged, but not for each packet", script -> {
                             ProxiedConnection proxied = ProxiedConnection.v2(script)
@@ -300,6 +292,22 @@ final class ProxyProtocolRows {
                             script.fromClient(data).replied(Reason.CONNECTION_UNKNOWN, SnatConnection.reset(data));
                         })
                         .counting(Reason.CONNECTION_UNKNOWN));
+    }
+
+    static void connectWithFullNat(PacketScript script) {
+        ProxiedConnection proxied = new ProxiedConnection(script, v2Header(script.family()));
+        SnatConnection snat = SnatConnection.defaults(script);
+        int length = proxied.header().length;
+        proxied.syn(CLIENT_ISN).sent(snat.forwarded(proxied.request(SYN, CLIENT_ISN - length, EMPTY, EMPTY)));
+        script.fromTarget(snat.reply(proxied.reply(SYN | ACK, FIRST_SEQ - length)))
+                .sent(snat.returned(proxied.reply(SYN | ACK, FIRST_SEQ)));
+        script.fromClient(proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, EMPTY))
+                .sent(snat.forwarded(proxied.headerSegment()));
+        script.fromTarget(snat.reply(proxied.reply(ACK, FIRST_SEQ)))
+                .counting(Count.HANDSHAKES)
+                .confirming(TARGET)
+                .sent(snat.returned(proxied.reply(ACK, FIRST_SEQ)));
+        snat.exchangeData();
     }
 
     static byte[] v2Header(Family family) {

@@ -49,6 +49,7 @@ final class Rows {
                         SourcePortRows.all(),
                         ProxyProtocolRows.all(),
                         ProxyGuardRows.all(),
+                        FastProxyHeaderRows.all(),
                         PoolRows.all(),
                         RetryRows.all(),
                         CrossFamilyRows.all(),

@@ -30,9 +30,9 @@ import java.util.stream.Stream;
 final class SourcePortRows {
 
     /** TCP options: an MSS, a NOP, a timestamp and another NOP. The first NOP puts the timestamp at an odd offset. */
-    private static final byte[] OPTIONS = HexFormat.of().parseHex("020405b401080a112233440000000001");
+    static final byte[] OPTIONS = HexFormat.of().parseHex("020405b401080a112233440000000001");
 
-    private static final byte[] WITHOUT_TIMESTAMP = HexFormat.of().parseHex("020405b4" + "01".repeat(12));
+    static final byte[] WITHOUT_TIMESTAMP = HexFormat.of().parseHex("020405b4" + "01".repeat(12));
 
     private SourcePortRows() {}
 
@@ -264,7 +264,7 @@ final class SourcePortRows {
         return halfOpen;
     }
 
-    private static Packet syn(SnatConnection connection, int sequence, byte[] options) {
+    static Packet syn(SnatConnection connection, int sequence, byte[] options) {
         return connection
                 .syn()
                 .with(new Tcp(connection.clientPort(), VIP.port(), SYN, sequence, 0, options, new byte[0]));
