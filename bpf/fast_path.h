@@ -10,7 +10,7 @@
  * Any step can give up, and leave the rest of the work to the slow path. This is safe even if the
  * fast path has already updated the flow: to the slow path, the packet just looks like a retransmission.
  *
- * fast_proxy_header.h replaces step 2 for the last two packets of a handshake with a PROXY header. If it gives up, the
+ * fast_proxy_header.h replaces step 2 for the packets after the SYN-ACK of a flow with a PROXY header. If it gives up, the
  * packet goes straight to TC, because the slow path would only repeat the lookup and then defer the packet.
  *
  * For speed, steps 1 and 3 are inlined for each address family and direction. Inlining keeps the variables in
@@ -120,9 +120,10 @@ static __always_inline int forward_request(hook_context *context, struct packet 
 			if (!is_for_xdp(context, packet, frame, may_be_partial, settings))
 				return XDP_PASS;
 			if (mode_header_is_pending(found.flow)) {
-				if (!replace_ack_with_header(context, found.id, found.word, packet->family))
+				if (!accept_header_carrier(context, found.id, found.word, packet->family))
 					return XDP_PASS;
-				frame = frame_of(context, packet->family); /* resizing invalidates packet pointers */
+				frame = header_insert(context, packet->family) ? frame_of(context, packet->family) :
+										 NULL;
 				if (!frame)
 					return FAST_REWRITE_FAILED;
 			} else if (is_in(IN_HANDSHAKE, state_of(found.word)) &&

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The XDP fast path for sending a PROXY header of version 2. It covers the two packets that differ from a plain
- * handshake: the client's empty ACK, which becomes the header, and the target's ACK of the header.
+ * The XDP fast path for sending a PROXY header of version 2. It covers the packets that differ from a plain handshake:
+ * the client's ACK and first data, which both carry the header, and the target's ACK of the header.
  *
- * TC handles all other cases: version 1, lost headers, and client data that arrives before the header is acknowledged.
- * See proxy/handshake.h.
+ * TC handles all other cases, such as version 1, or data that must wait for the header's ACK; see proxy/handshake.h.
  */
 #ifndef WEIR_FAST_PROXY_HEADER_H
 #define WEIR_FAST_PROXY_HEADER_H
@@ -12,67 +11,64 @@
 #include "fast_handshake.h"
 
 /*
- * Records that the header is about to be sent. Returns false if the flow has changed since begin_read(), or if another
- * CPU has sent the header.
+ * Records that the header is about to be sent. Returns false if the flow has changed since begin_read(), which
+ * includes that another CPU has sent the first header.
  */
-static __always_inline bool note_first_header(const struct unlocked_read *read, __u32 id)
+static __always_inline bool note_header(const struct unlocked_read *read, __u32 id, __u8 answered)
 {
 	const __u32 now = jiffies();
-	bool is_first;
+	bool is_noted;
 
 	bpf_spin_lock(&read->bucket->lock);
-	is_first = is_unchanged(read) && !read->flow->answered;
-	if (is_first) {
+	is_noted = is_unchanged(read) && read->flow->answered == answered;
+	if (is_noted) {
 		read->flow->answered = ANSWERED_HEADER;
 		read->flow->created = now;
 		read->flow->seen = now;
 		record_set_state(read->bucket, way_of(id), read->word);
 	}
 	bpf_spin_unlock(&read->bucket->lock);
-	return is_first;
+	return is_noted;
 }
 
-/*
- * Returns by how many bytes the frame must grow to hold the header. The packet needs TC if the result is not positive.
- * "family" must be a constant.
- */
-static __always_inline int room_for_header(const struct unlocked_read *read, hook_context *context, enum family family,
+/* Whether XDP can send this flow's PROXY header in the client's packet. "family" must be a constant. */
+static __always_inline bool can_add_header(const struct unlocked_read *read, hook_context *context, enum family family,
 					   const struct hop *hop)
 {
 	struct packet packet;
 	const void *frame = read_matching_packet(read, context, &packet, family, DIRECTION_FORWARD);
 
-	if (!frame || !is_empty_handshake_ack(&packet, frame + packet.transport, read->flow))
-		return 0;
+	if (!frame || !may_carry_header(&packet, frame + packet.transport, read->flow))
+		return false;
 	packet.bytes += proxy_v2_length(family);
-	return must_defer_to_tc(&packet, hop) ? 0 : ETH_HLEN + packet.bytes - hook_length(context);
+	return !must_defer_to_tc(&packet, hop);
 }
 
-/* Replaces the client's ACK with the PROXY header. Returns false, and changes nothing, if the packet needs TC. */
-__noinline bool replace_ack_with_header(hook_context *context, __u32 id, __u64 word, __u32 family)
+/*
+ * Admits a client's packet as a carrier of the PROXY header, which the caller must then insert. Returns false, and
+ * leaves the flow unchanged, if the packet needs TC.
+ */
+__noinline bool accept_header_carrier(hook_context *context, __u32 id, __u64 word, __u32 family)
 {
 	const struct settings *settings = settings_find();
+	const struct flow *flow = flow_at(id);
+	const __u8 answered = flow ? READ_ONCE(flow->answered) & ANSWERED_HEADER : 0;
 	const struct target_counters *counters;
 	struct unlocked_read read;
-	int growth;
 
 	if (strips_vlan_tags(context->ingress_ifindex) || state_of(word) != FLOW_SYN_RECEIVED ||
-	    !begin_read(&read, id, word, 0, settings) || !(read.flow->mode & MODE_PROXY_V2))
+	    !begin_read(&read, id, word, answered, settings) || !(read.flow->mode & MODE_PROXY_V2))
 		return false;
 	counters = counters_of(read.flow->target);
-	if (!counters || !target_hop_is_fresh(counters, settings, jiffies()))
+	if (!counters || !target_hop_is_fresh(counters, settings, jiffies()) ||
+	    !(family == FAMILY_V4 ? can_add_header(&read, context, FAMILY_V4, &counters->hop) :
+				    can_add_header(&read, context, FAMILY_V6, &counters->hop)) ||
+	    !is_sole_record(&read, id))
 		return false;
-	growth = family == FAMILY_V4 ? room_for_header(&read, context, FAMILY_V4, &counters->hop) :
-				       room_for_header(&read, context, FAMILY_V6, &counters->hop);
-	if (growth <= 0 || !is_sole_record(&read, id) || is_target_full(read.flow->target, settings))
+	/* The limits apply once for each connection, before its first header. */
+	if (!answered && (is_target_full(read.flow->target, settings) || !is_within_handshake_rate(id, settings)))
 		return false;
-	/* Grow the frame before the flow changes, because a driver may have left no room behind the packet. */
-	if (bpf_xdp_adjust_tail(context, growth))
-		return false;
-	if (is_within_handshake_rate(id, settings) && note_first_header(&read, id))
-		return append_header_to_ack(context, family);
-	bpf_xdp_adjust_tail(context, -growth);
-	return false;
+	return note_header(&read, id, answered);
 }
 
 /* Whether the packet is the target's ACK of this flow's PROXY header. "family" must be a constant. */

@@ -18,6 +18,12 @@
 
 #define MODE_PROXY (MODE_PROXY_V1 | MODE_PROXY_V2)
 
+/*
+ * The size limit for a packet that holds both the PROXY header and client data. The value is IPv6's minimum MTU, which
+ * is small enough to send without knowing the path MTU.
+ */
+#define COMBINED_MAX_BYTES 1280
+
 /* Whether the flow has a PROXY header that the target has not yet acknowledged. */
 static __always_inline bool header_is_pending(const struct flow *flow)
 {

@@ -7,12 +7,6 @@
 #include "output/valid_checksum.h"
 
 /*
- * The size limit for a packet that holds both the PROXY header and client data. The value is IPv6's minimum MTU, which
- * is small enough to send without knowing the path MTU.
- */
-#define COMBINED_MAX_BYTES 1280
-
-/*
  * Gives the new IP header the same source and destination as the client's packet. This is needed because
  * answer_ip_header() builds a reply to the client, whereas this segment must travel towards the target.
  */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Checks and edits the packets of a PROXY protocol handshake in XDP. XDP handles only version 2, whose header has a
- * fixed length, and only a handshake without losses. proxy/handshake.h explains the design, and handles the rest in TC.
+ * fixed length, and only packets that need neither a copy nor a queue. proxy/handshake.h explains the design, and
+ * handles the rest in TC.
  */
 #ifndef WEIR_PROXY_XDP_H
 #define WEIR_PROXY_XDP_H
@@ -49,11 +50,17 @@ static __always_inline bool acknowledges_shifted_syn(const struct tcphdr *tcp, c
 	return bpf_ntohl(tcp->ack_seq) + proxy_v2_length(flow->family) == first_sequence(flow);
 }
 
-/* Whether the client's packet is an ACK of exactly the target's SYN-ACK, without data or other flags. */
-static __always_inline bool is_empty_handshake_ack(const struct packet *packet, const struct tcphdr *tcp,
-						   const struct flow *flow)
+/*
+ * Whether the client's packet may carry the PROXY header: it directly follows the SYN, and acknowledges exactly the
+ * SYN-ACK. An empty ACK carries only the first copy of the header, because TC limits the rate of further copies.
+ */
+static __always_inline bool may_carry_header(const struct packet *packet, const struct tcphdr *tcp,
+					     const struct flow *flow)
 {
-	return packet->tcp_flags == TCP_ACK && !tcp->urg_ptr && !tcp_payload_length(packet, tcp) &&
+	const int data_bytes = tcp_payload_length(packet, tcp);
+
+	return (packet->tcp_flags & ~TCP_PSH) == TCP_ACK && !tcp->urg_ptr && data_bytes >= (flow->answered ? 1 : 0) &&
+	       packet->bytes + proxy_v2_length(packet->family) <= COMBINED_MAX_BYTES &&
 	       bpf_ntohl(tcp->seq) == first_sequence(flow) && bpf_ntohl(tcp->ack_seq) == flow->acknowledgment;
 }
 
@@ -65,33 +72,66 @@ static __always_inline bool is_header_ack(const struct packet *packet, const str
 	       acknowledges_header(flow, bpf_ntohl(tcp->ack_seq));
 }
 
+/* Moves the TCP header at this offset towards the start of the frame. Not inlined, so that it is verified only once. */
+__noinline bool tcp_header_move(hook_context *context, __u32 offset, __u32 distance)
+{
+	__u32 *to = packet_at(context, at_most(offset - distance, HEADERS_MAX), sizeof(struct tcphdr));
+	const struct tcphdr *tcp = packet_at(context, at_most(offset, HEADERS_MAX), sizeof(*tcp));
+	const void *end = packet_pointer(context, data_end);
+	const __u32 *from = (const void *)tcp;
+	__u32 words;
+
+	if (!to || !tcp)
+		return false;
+	words = tcp->doff;
+#pragma clang loop unroll(disable)
+	for (__u32 i = 0; i < TCP_HEADER_MAX / sizeof(*to) && i < words; i++, from++, to++) {
+		/* Keep clang from recomputing the pointers after the bounds check, or the verifier rejects them. */
+		barrier_var(from);
+		barrier_var(to);
+		barrier_var(words);
+		if ((const void *)(from + 1) > end || (const void *)(to + 1) > end)
+			return false;
+		*to = *from;
+	}
+	return true;
+}
+
 /*
- * Turns an empty ACK into the same segment as header_segment_build() does. The frame must already have room for the
- * header. "family" must be a constant.
+ * Inserts the PROXY header before the segment's data, with the same result as header_segment_build(). The checksum is
+ * only adjusted, so a damaged packet keeps a wrong checksum. "family" must be a constant.
  */
-static __always_inline bool header_append(hook_context *context, enum family family)
+static __always_inline bool header_insert_inline(hook_context *context, enum family family)
 {
 	const __u32 length = proxy_v2_length(family);
-	void *frame = frame_of(context, family);
-	struct packet packet = { .family = family };
 	struct ip_fields fields = { .protocol = IPPROTO_TCP, .ttl = FRESH_TTL };
+	struct packet packet = {};
 	struct tcphdr *tcp;
 	__be32 *header;
+	void *frame;
 	__u64 delta;
 
+	if (bpf_xdp_adjust_head(context, -(int)length))
+		return false;
+	frame = packet_at(context, 0, length + ETH_HLEN + ip_header_length(family) + sizeof(*tcp));
 	if (!frame)
 		return false;
-	read_plain_headers(&packet, frame, family);
+	read_plain_headers(&packet, frame + length, family);
+	__builtin_memcpy((__u32 *)frame, (const __u32 *)(frame + length), 2 * ETH_ALEN);
+	fields.payload_length = packet.bytes - ip_header_length(family) + length;
+	if (!ip_write(context, family, &fields, packet.key.source, packet.key.destination) ||
+	    !tcp_header_move(context, packet.transport + length, length))
+		return false;
 	tcp = frame + packet.transport;
 	header = packet_at(context, packet.transport + tcp->doff * 4, length);
 	if (!header)
 		return false;
+	barrier(); /* reading the addresses again takes less stack space than keeping them */
+	read_plain_headers(&packet, frame, family);
 	proxy_v2_write(header, family, packet.key.source, tcp->source, packet.key.destination, tcp->dest);
-	fields.payload_length = tcp->doff * 4 + length;
-	ip_write(context, family, &fields, packet.key.source, packet.key.destination);
-	tcp->psh = 1;
 	/* The checksum also covers the segment's length, which is part of the pseudo header. */
-	delta = sequence_add(&tcp->seq, -length) + bpf_htons(TCP_PSH) + bpf_htons(length);
+	delta = sequence_add(&tcp->seq, -length) + (tcp->psh ? 0 : bpf_htons(TCP_PSH)) + bpf_htons(length);
+	tcp->psh = 1;
 #pragma unroll
 	for (__u32 i = 0; i < length / sizeof(*header); i++)
 		delta += READ_ONCE(header[i]);
@@ -99,10 +139,11 @@ static __always_inline bool header_append(hook_context *context, enum family fam
 	return true;
 }
 
-/* A non-inlined wrapper of header_append(), to save stack space. */
-__noinline bool append_header_to_ack(hook_context *context, __u32 family)
+/* Inserts the PROXY header into the client's packet. Returns false if the packet must be dropped. */
+__noinline bool header_insert(hook_context *context, __u32 family)
 {
-	return family == FAMILY_V4 ? header_append(context, FAMILY_V4) : header_append(context, FAMILY_V6);
+	return family == FAMILY_V4 ? header_insert_inline(context, FAMILY_V4) :
+				     header_insert_inline(context, FAMILY_V6);
 }
 
 #endif

@@ -33,7 +33,8 @@ import java.util.stream.Stream;
 /** Test cases for the PROXY protocol handshake in the XDP fast path, and for the packets that it leaves to TC. */
 final class FastProxyHeaderRows {
 
-    private static final int MIN_ETHERNET_FRAME = 60;
+    private static final int MAX_OPTION_BYTES = 40;
+    private static final int PADDING_BYTES = 6;
 
     private FastProxyHeaderRows() {}
 
@@ -70,18 +71,37 @@ final class FastProxyHeaderRows {
                     script.setModes(ProxyProtocolRows.FULL_NAT_V2);
                     assertFast(script, () -> ProxyProtocolRows.connectWithFullNat(script));
                 }),
-                Row.of("the PROXY header replaces the Ethernet padding of a short ACK", script -> {
+                Row.of("the fast path adds the PROXY header to data, behind TCP options of any length", script -> {
                     ProxiedConnection proxied = awaitingAck(script);
-                    byte[] ack = proxied.request(ACK, FIRST_SEQ, EMPTY, EMPTY).frame();
-                    byte[] padded = Arrays.copyOf(ack, Math.max(ack.length, MIN_ETHERNET_FRAME));
-                    Arrays.fill(padded, ack.length, padded.length, (byte) 0x55);
-                    Packet header = proxied.request(
-                                    PSH | ACK, FIRST_SEQ - proxied.header().length, EMPTY, proxied.header())
-                            .withIdentification(0);
-                    assertFast(
-                            script,
-                            () -> script.injectAt(Hook.XDP, Side.CLIENTS, padded)
-                                    .sent(script.forwarded(header)));
+                    for (int optionBytes = 0; optionBytes <= MAX_OPTION_BYTES; optionBytes += Integer.BYTES) {
+                        byte[] options = experimentalOption(optionBytes);
+                        byte[] data = Arrays.copyOf(DATA, 1 + optionBytes / Integer.BYTES);
+                        assertFast(
+                                script,
+                                () -> script.fromClient(proxied.request(PSH | ACK, FIRST_SEQ, options, data))
+                                        .sent(script.forwarded(proxied.headerSegmentWith(options, data))));
+                    }
+                    assertFast(script, proxied::acknowledgeHeader);
+                }),
+                Row.of("the Ethernet padding of a short ACK does not become data behind the PROXY header", script -> {
+                    ProxiedConnection proxied = awaitingAck(script);
+                    Packet ack = proxied.request(ACK, FIRST_SEQ, EMPTY, EMPTY);
+
+                    TestRun.Result result = runXdp(script, padded(ack));
+
+                    assertThat(Hook.XDP.verdict(result.action())).isEqualTo(Hook.Verdict.SENT);
+                    assertThat(result.packet())
+                            .isEqualTo(padded(script.forwarded(proxied.headerSegmentWith(EMPTY, EMPTY))));
+                }),
+                Row.of("damaged bytes keep their wrong checksum when the fast path adds the PROXY header", script -> {
+                    ProxiedConnection proxied = awaitingAck(script).expectHeader(ACK, EMPTY);
+                    Packet data = proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, DATA);
+
+                    TestRun.Result result = runXdp(script, damaged(data));
+
+                    assertThat(Hook.XDP.verdict(result.action())).isEqualTo(Hook.Verdict.SENT);
+                    assertThat(result.packet())
+                            .isEqualTo(damaged(script.forwarded(proxied.headerSegmentWith(TIMESTAMP_OPTION, DATA))));
                 }),
                 Row.of("XDP shifts the SYN of a PROXY protocol connection that reuses a port in TIME-WAIT", script -> {
                     script.setModes(FullNatRows.FULL_NAT);
@@ -93,7 +113,10 @@ final class FastProxyHeaderRows {
                     int sequence = 0x5000_0000;
                     int shifted = sequence - ProxyProtocolRows.v2Header(script.family()).length;
 
-                    TestRun.Result result = runXdp(script, SourcePortRows.syn(next, sequence, SourcePortRows.OPTIONS));
+                    TestRun.Result result = runXdp(
+                            script,
+                            SourcePortRows.syn(next, sequence, SourcePortRows.OPTIONS)
+                                    .frame());
 
                     assertThat(Hook.XDP.verdict(result.action())).isEqualTo(Hook.Verdict.SENT);
                     assertThat(result.packet())
@@ -117,14 +140,26 @@ final class FastProxyHeaderRows {
                     assertGoesStraightToTc(script, Side.SERVERS, proxied.reply(ACK, FIRST_SEQ));
                     proxied.acknowledgeHeader();
                 }),
-                Row.of("data and repeated ACKs go straight to TC until the PROXY header is acknowledged", script -> {
+                Row.of("packets that cannot carry the PROXY header go straight to TC until its ACK", script -> {
                     ProxiedConnection proxied = awaitingAck(script);
-                    Packet data = proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, DATA);
-                    assertGoesStraightToTc(script, Side.CLIENTS, data);
+                    List<Packet> unsuitable = List.of(
+                            proxied.request(ACK, FIRST_SEQ + 1, TIMESTAMP_OPTION, DATA),
+                            proxied.request(ACK, FIRST_SEQ - 1, TIMESTAMP_OPTION, DATA),
+                            proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, new byte[1280]));
+                    unsuitable.forEach(packet -> assertGoesStraightToTc(script, Side.CLIENTS, packet));
                     assertFast(script, () -> proxied.expectHeader(ACK, EMPTY));
-                    assertGoesStraightToTc(script, Side.CLIENTS, data);
+                    unsuitable.forEach(packet -> assertGoesStraightToTc(script, Side.CLIENTS, packet));
                     assertGoesStraightToTc(script, Side.CLIENTS, emptyAck(proxied));
                     assertFast(script, proxied::acknowledgeHeader);
+                }),
+                Row.of("a segment whose TCP header exceeds its IP packet gets no PROXY header in XDP", script -> {
+                    byte[] frame = emptyAck(awaitingAck(script)).frame();
+                    int dataOffset = frame.length - TIMESTAMP_OPTION.length - 8;
+                    frame[dataOffset] = (byte) 0xf0;
+
+                    TestRun.Result result = runXdp(script, Arrays.copyOf(frame, frame.length + MAX_OPTION_BYTES));
+
+                    assertThat(Hook.XDP.verdict(result.action())).isEqualTo(Hook.Verdict.PASSED);
                 }));
     }
 
@@ -207,9 +242,30 @@ final class FastProxyHeaderRows {
         return proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, EMPTY);
     }
 
-    private static TestRun.Result runXdp(PacketScript script, Packet request) {
+    /** Returns a TCP option of this length whose bytes all differ, so that a test notices a misplaced byte. */
+    private static byte[] experimentalOption(int length) {
+        byte[] option = new byte[length];
+        for (int i = 0; i < length; i++) {
+            option[i] = (byte) (i == 0 ? 253 : i == 1 ? length : 100 + i);
+        }
+        return option;
+    }
+
+    private static byte[] padded(Packet packet) {
+        byte[] frame = Arrays.copyOf(packet.frame(), packet.frame().length + PADDING_BYTES);
+        Arrays.fill(frame, frame.length - PADDING_BYTES, frame.length, (byte) 0x55);
+        return frame;
+    }
+
+    private static byte[] damaged(Packet packet) {
+        byte[] frame = packet.frame();
+        frame[frame.length - 1]++;
+        return frame;
+    }
+
+    private static TestRun.Result runXdp(PacketScript script, byte[] request) {
         NextHopCache.revalidate(script.path());
-        return script.path().runProgram(Hook.XDP, Side.CLIENTS, request.frame(), 0);
+        return script.path().runProgram(Hook.XDP, Side.CLIENTS, request, 0);
     }
 
     private static void assertGoesStraightToTc(PacketScript script, Side side, Packet packet) {

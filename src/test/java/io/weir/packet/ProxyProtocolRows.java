@@ -90,8 +90,7 @@ final class ProxyProtocolRows {
         }
 
         Packet headerSegment() {
-            return request(PSH | ACK, FIRST_SEQ - header.length, TIMESTAMP_OPTION, header)
-                    .withIdentification(0);
+            return headerSegmentWith(TIMESTAMP_OPTION, EMPTY);
         }
 
         /** Expects that the client's packet is replaced with the PROXY header. */
@@ -101,15 +100,19 @@ final class ProxyProtocolRows {
             return this;
         }
 
-        /** Sends the client's first data, and expects Weir to prepend the PROXY header. */
-        ProxiedConnection expectHeaderWith(byte[] data) {
+        Packet headerSegmentWith(byte[] options, byte[] data) {
             byte[] payload = ByteBuffer.allocate(header.length + data.length)
                     .put(header)
                     .put(data)
                     .array();
+            return request(PSH | ACK, FIRST_SEQ - header.length, options, payload)
+                    .withIdentification(0);
+        }
+
+        /** Sends the client's first data, and expects Weir to prepend the PROXY header. */
+        ProxiedConnection expectHeaderWith(byte[] data) {
             script.fromClient(request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, data))
-                    .sent(script.forwarded(request(PSH | ACK, FIRST_SEQ - header.length, TIMESTAMP_OPTION, payload)
-                            .withIdentification(0)));
+                    .sent(script.forwarded(headerSegmentWith(TIMESTAMP_OPTION, data)));
             return this;
         }
 
@@ -220,6 +223,7 @@ final class ProxyProtocolRows {
                             frame[frame.length - 1]++;
                             script.injectAt(script.hook(), Side.CLIENTS, frame).dropped(Reason.HEADER_PENDING);
                         })
+                        .at(Hook.INGRESS) // XDP keeps the wrong checksum instead; see FastProxyHeaderRows
                         .counting(Reason.HEADER_PENDING),
                 Row.of("a refusal and an ICMP error reach the client with the numbers of its own SYN", script -> {
                     ProxiedConnection proxied = ProxiedConnection.v2(script).sendSyn();
