@@ -22,16 +22,21 @@ import static io.weir.system.Feature.LIST_EMPTY;
 import static io.weir.system.Feature.LONG;
 import static io.weir.system.Feature.MAX_CONNECTIONS;
 import static io.weir.system.Feature.MIN_TARGETS;
+import static io.weir.system.Feature.NAT;
 import static io.weir.system.Feature.ONE_SWITCH;
 import static io.weir.system.Feature.PER_DATAGRAM;
 import static io.weir.system.Feature.POWER_OFF;
 import static io.weir.system.Feature.PROXY_V1;
+import static io.weir.system.Feature.PROXY_V2;
 import static io.weir.system.Feature.REBALANCE;
 import static io.weir.system.Feature.RELOAD;
 import static io.weir.system.Feature.RESET_IDLE;
 import static io.weir.system.Feature.RESET_UNHEALTHY;
 import static io.weir.system.Feature.RESIZE;
+import static io.weir.system.Feature.RESTART;
+import static io.weir.system.Feature.RETRIES;
 import static io.weir.system.Feature.SERVERS_ON_NODES;
+import static io.weir.system.Feature.SERVER_SPEAKS_FIRST;
 import static io.weir.system.Feature.SERVER_STOPS_LISTENING;
 import static io.weir.system.Feature.SMALL_BACKLOG;
 import static io.weir.system.Feature.SNI;
@@ -44,6 +49,7 @@ import static io.weir.system.Feature.TARGETS_FROM_SRV;
 import static io.weir.system.Feature.TARGET_FILES;
 import static io.weir.system.Feature.TWO_MASTERS;
 import static io.weir.system.Feature.WEIGHTS;
+import static io.weir.system.Feature.XDP_NATIVE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.testing.LabTest;
@@ -107,6 +113,23 @@ class SystemTest {
                     .as("the scenario of seed %d has changed: choose a seed that covers %s", seed, feature)
                     .anyMatch(
                             service -> service.has(feature) && service.has(LEAST_CONNECTIONS) && !service.has(WEIGHTS));
+        }
+
+        assertScenariosPass(Stream.of(Scenario.of(seed)));
+    }
+
+    /** Only version 2 of the header is sent in XDP, and only on flows that SNI does not route. */
+    @Test
+    void a_proxy_header_from_xdp_works_through_a_failover_and_a_restart() {
+        long seed = 30_620;
+        List<Service> services = Scenario.of(seed).services().stream()
+                .filter(service -> service.has(PROXY_V2) && !service.has(SNI) && !service.has(CROSS_FAMILY))
+                .filter(service -> service.has(XDP_NATIVE) && service.has(POWER_OFF) && service.has(RESTART))
+                .toList();
+        for (Feature feature : List.of(NAT, FULL_NAT, DUAL_STACK, SYN_COOKIES, SERVER_SPEAKS_FIRST, RETRIES)) {
+            assertThat(services)
+                    .as("the scenario of seed %d has changed: choose a seed that covers %s", seed, feature)
+                    .anyMatch(service -> service.has(feature));
         }
 
         assertScenariosPass(Stream.of(Scenario.of(seed)));
