@@ -89,6 +89,57 @@ int drive(struct xdp_md *context)
 	return XDP_ABORTED;
 }
 
+/* The element of "programs" that the two index readers below jump to. It must match Driver.java. */
+#define AFTER_INDEX_READ 15
+#define INDEXED_FLOWS (1 << 20)
+
+/* The smallest possible index of flows: 4 bytes for each, without gaps. It holds only zeros. */
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, INDEXED_FLOWS / 2);
+	__type(key, __u32);
+	__type(value, __u64);
+} flow_index SEC(".maps");
+
+/*
+ * Reads an index entry, and adds it to the packet's client port. The next program's flow lookup then has to wait for
+ * the read, as a full NAT reply has to wait for its flow's id.
+ */
+static __always_inline int read_index_and_continue(struct xdp_md *context, __u32 flow_mask)
+{
+	void *data = (void *)(long)context->data, *end = (void *)(long)context->data_end;
+	const struct plan *plan = bpf_map_lookup_elem(&plans, &(__u32){ 0 });
+	const __u64 *entry;
+	__be16 *port;
+	__u32 port_at;
+
+	if (!plan)
+		return XDP_ABORTED;
+	entry = bpf_map_lookup_elem(&flow_index, &(__u32){ (plan->flow & flow_mask) / 2 });
+	port_at = plan->port_at;
+	if (!entry || port_at > FRAME_BYTES)
+		return XDP_ABORTED;
+	port = data + port_at;
+	if ((void *)(port + 1) > end)
+		return XDP_ABORTED;
+	*port += *entry;
+	bpf_tail_call(context, &programs, AFTER_INDEX_READ);
+	return XDP_ABORTED;
+}
+
+SEC("xdp.frags")
+int read_flow_entry(struct xdp_md *context)
+{
+	return read_index_and_continue(context, INDEXED_FLOWS - 1);
+}
+
+/* The baseline for read_flow_entry(): it runs the same instructions, but its entry is always in the CPU's cache. */
+SEC("xdp.frags")
+int read_cached_entry(struct xdp_md *context)
+{
+	return read_index_and_continue(context, 1);
+}
+
 SEC("xdp.frags")
 int nothing(struct xdp_md *context)
 {

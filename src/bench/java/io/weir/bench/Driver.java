@@ -15,6 +15,14 @@ final class Driver implements AutoCloseable {
     /** The index of an empty BPF program, which is used to measure the overhead of the benchmark itself. */
     static final int EMPTY_PROGRAM = 0;
 
+    /** The indices of the two programs that {@link #installBehindIndexRead} installs. */
+    static final int FLOW_ENTRY_PROGRAM = 13;
+
+    static final int CACHED_ENTRY_PROGRAM = 14;
+
+    /** Must match AFTER_INDEX_READ in driver.bpf.c. */
+    private static final int AFTER_INDEX_READ = 15;
+
     private static final int XDP_ABORTED = 0;
     private static final int XDP_TX = 3;
     private static final int XDP_REDIRECT = 4;
@@ -79,7 +87,8 @@ final class Driver implements AutoCloseable {
         }
     }
 
-    private final BenchObject object = BenchObject.load("driver", "drive", "nothing", "tell_time");
+    private final BenchObject object =
+            BenchObject.load("driver", "drive", "nothing", "tell_time", "read_flow_entry", "read_cached_entry");
     private final MappedArray plans = object.map("plans").map();
     private final StructMemory plan = object.struct("plan", plans.value(0));
 
@@ -93,6 +102,16 @@ final class Driver implements AutoCloseable {
 
     void install(int index, BpfProgram program) {
         program.putInto(object.map("programs"), index);
+    }
+
+    /**
+     * Installs two programs that read an index entry and then run {@code program}. One reads the entry of the packet's
+     * flow, and the other always the same entry. The difference of their times is the memory latency of an index.
+     */
+    void installBehindIndexRead(BpfProgram program) {
+        install(FLOW_ENTRY_PROGRAM, object.program("read_flow_entry"));
+        install(CACHED_ENTRY_PROGRAM, object.program("read_cached_entry"));
+        install(AFTER_INDEX_READ, program);
     }
 
     /** Makes {@link FlowOrder#SEQUENCE} resume at flow number {@code flow + 1}. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.bench;
 
-import io.weir.dataplane.abi.FlowAbi;
 import io.weir.linux.bpf.BpfLink;
 import io.weir.stats.Reason;
 import io.weir.testing.BackgroundProcess;
@@ -10,12 +9,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 
 /** Compares Weir's full NAT mode, with and without the PROXY protocol, to its NAT mode, nftables and HAProxy. */
 final class FullNat implements Part {
@@ -24,16 +25,36 @@ final class FullNat implements Part {
     private static final int NAT_PROGRAM = 1;
     private static final int FULL_PROGRAM = 2;
 
-    /** The part of the reply cache that one source address uses for one target: a flow id for each port. */
-    private static final int CACHE_BYTES_PER_SOURCE = Integer.BYTES << 16;
-
     private static final String NAT = "nat";
     private static final String FULL = "full NAT";
+    private static final String FLOW_ENTRY = "nat + index";
+    private static final String CACHED_ENTRY = "nat + cached index";
     private static final String DIRECT = "direct";
     private static final String PASS = "XDP passing";
     private static final String WEIR = "weir XDP";
     private static final String WEIR_TC = "weir TC";
     private static final String HAPROXY = "HAProxy";
+
+    /** The rate of new connections varies more between rounds than the contenders differ. */
+    private static final int NEW_CONNECTION_ROUNDS_FACTOR = 3;
+
+    /**
+     * Makes wrk send a PROXY header of version 2 before each request. Without a function "request", wrk asks for the
+     * request only twice: once to check that it is HTTP, and once for use.
+     */
+    private static final String HEADER_SCRIPT = """
+            local header = "\\r\\n\\r\\n\\0\\r\\nQUIT\\n\\33\\17\\0\\12" .. "\\10\\0\\0\\1\\192\\0\\2\\1\\156\\64\\0\\80"
+            local init = wrk.init
+            wrk.init = function(args)
+              init(args)
+              local request, is_checked = wrk.request(), false
+              wrk.request = function()
+                local prefix = is_checked and header or ""
+                is_checked = true
+                return prefix .. request
+              end
+            end
+            """;
 
     @Override
     public String name() {
@@ -76,6 +97,7 @@ final class FullNat implements Part {
                 FlowTable fullFlows = new FlowTable(full::map, Optional.empty())) {
             driver.install(NAT_PROGRAM, nat.xdp());
             driver.install(FULL_PROGRAM, full.xdp());
+            driver.installBehindIndexRead(nat.xdp());
             nat.installFlows(addresses, CONNECTIONS, driver.jiffies());
             full.installTranslatedFlows(addresses, CONNECTIONS, driver.jiffies());
             // In real traffic, each flow's SYN-ACK fills the reply cache. These flows had no handshake.
@@ -85,23 +107,28 @@ final class FullNat implements Part {
             for (Packets.Direction direction : List.of(Packets.Direction.TO_TARGET, Packets.Direction.TO_CLIENT)) {
                 boolean isReply = direction == Packets.Direction.TO_CLIENT;
                 for (int flows : List.of(1, 1 << 10, 1 << 17, 1 << 20)) {
-                    Map<String, InterleavedRunner.Variant> variants = Map.of(
-                            NAT,
-                                    Packets.establishedVariant(
-                                            addresses, NAT_PROGRAM, direction, flows, () -> natFlows.age(addresses)),
+                    IntFunction<InterleavedRunner.Variant> natVariant = program -> Packets.establishedVariant(
+                            addresses, program, direction, flows, () -> natFlows.age(addresses));
+                    Map<String, InterleavedRunner.Variant> variants = new HashMap<>();
+                    variants.put(NAT, natVariant.apply(NAT_PROGRAM));
+                    variants.put(
                             FULL,
-                                    Packets.establishedVariant(
-                                            isReply ? addresses.translated() : addresses,
-                                            FULL_PROGRAM,
-                                            direction,
-                                            flows,
-                                            () -> fullFlows.age(addresses)));
+                            Packets.establishedVariant(
+                                    isReply ? addresses.translated() : addresses,
+                                    FULL_PROGRAM,
+                                    direction,
+                                    flows,
+                                    () -> fullFlows.age(addresses)));
+                    if (isReply) {
+                        variants.put(FLOW_ENTRY, natVariant.apply(Driver.FLOW_ENTRY_PROGRAM));
+                        variants.put(CACHED_ENTRY, natVariant.apply(Driver.CACHED_ENTRY_PROGRAM));
+                    }
                     String name = "established, " + (addresses.v4() ? "v4, " : "v6, ") + direction.label + ", " + flows
                             + " flows";
                     Row row = new InterleavedRunner(driver, effort).measure(name, variants, Packets.XDP_REDIRECT);
                     double maxRatio = isReply ? 1.2 : 1.15;
                     rows.accept(row.withGoal(Goal.atMost("full NAT / nat", row.ratio(FULL, NAT), maxRatio))
-                            .withNote(isReply ? memoryLimit(row, flows) : ""));
+                            .withNote(isReply ? memoryLimit(row) : ""));
                 }
             }
             nat.requireOnly(Reason.NONE);
@@ -117,11 +144,11 @@ final class FullNat implements Part {
         }
     }
 
-    /** Describes the ratio that a reply would have if full NAT added nothing but one read of the reply cache. */
-    private static String memoryLimit(Row replies, int flows) {
-        int sources = Math.ceilDiv(flows, 1 << Addresses.PORT_BITS);
-        int bytes = Math.min(sources * CACHE_BYTES_PER_SOURCE, FlowAbi.REPLY_CACHE_ELEMENTS * Long.BYTES);
-        return MemoryLatency.describeExtraRead(bytes, flows, replies.median(NAT));
+    /** Describes the ratio that a reply would have if full NAT added nothing but the latency of the smallest index. */
+    private static String memoryLimit(Row replies) {
+        double nanos = Math.max(0, replies.median(FLOW_ENTRY) - replies.median(CACHED_ENTRY));
+        return "waiting for an index entry takes " + Numbers.format(nanos) + " ns, which alone gives "
+                + Numbers.format(1 + nanos / replies.median(NAT));
     }
 
     private static Samples portIndexBytesPerFlow(WeirTables tables) throws IOException {
@@ -154,23 +181,23 @@ final class FullNat implements Part {
                 Row keepAlive = measureRates(
                         "keep-alive",
                         hosts,
-                        effort,
+                        effort.trafficRounds(),
                         address -> load.run(address, Http.HTTP_PORT, effort.loadSeconds(), ""));
                 rows.accept(keepAlive
                         .withGoal(Goal.atLeast("weir XDP / direct", keepAlive.ratio(WEIR, DIRECT), 0.95))
                         .withGoal(Goal.atLeast("weir XDP / HAProxy", keepAlive.ratio(WEIR, HAPROXY), 1.5)));
-                // The load balancers add a PROXY header, so they use the server port that expects one. The two
-                // baselines have no load balancer and thus no header, so they use the plain HTTP port.
+                // In the two baselines, no load balancer adds the PROXY header, so the client sends it.
                 List<String> baselines = List.of(direct.backend(), pass.backend());
+                Path headerScript = Files.writeString(directory.resolve("header.lua"), HEADER_SCRIPT);
                 Row newConnections = measureRates(
                         "new connection with a header for each request",
                         hosts,
-                        effort,
+                        effort.trafficRounds() * NEW_CONNECTION_ROUNDS_FACTOR,
                         address -> load.run(
                                 address,
-                                baselines.contains(address) ? Http.HTTP_PORT : Http.PROXY_PROTOCOL_PORT,
+                                Http.PROXY_PROTOCOL_PORT,
                                 effort.loadSeconds(),
-                                "-H 'Connection: close'"));
+                                "-H 'Connection: close'" + (baselines.contains(address) ? " -s " + headerScript : "")));
                 rows.accept(newConnections
                         .withGoal(Goal.atLeast("weir XDP / HAProxy", newConnections.ratio(WEIR, HAPROXY), 1.5))
                         .withNote("direct / HAProxy " + Numbers.format(newConnections.ratio(DIRECT, HAPROXY))
@@ -182,9 +209,9 @@ final class FullNat implements Part {
     }
 
     private static Row measureRates(
-            String name, Map<String, String> hosts, Effort effort, Function<String, WrkLoad.Result> load) {
+            String name, Map<String, String> hosts, int rounds, Function<String, WrkLoad.Result> load) {
         Map<String, List<WrkLoad.Result>> results = new TreeMap<>();
-        for (int round = 0; round < effort.trafficRounds(); round++) {
+        for (int round = 0; round < rounds; round++) {
             hosts.forEach((contender, address) ->
                     results.computeIfAbsent(contender, _ -> new ArrayList<>()).add(load.apply(address)));
         }

@@ -79,16 +79,6 @@ record MemoryLatency(double nanos, boolean hugePages) {
     }
 
     /**
-     * Describes the cost of one more dependent read, among {@code records} in a table of {@code bytes}. The result is
-     * optimistic, because no other table competes for the CPU's caches here.
-     */
-    static String describeExtraRead(int bytes, int records, double baselineNanos) {
-        double nanos = bpfArrayReadNanos(bytes, Integer.highestOneBit(Math.min(records, bytes / LINE_BYTES)));
-        return "one more memory read adds " + Numbers.format(nanos) + " ns, which alone gives "
-                + Numbers.format(1 + nanos / baselineNanos);
-    }
-
-    /**
      * Returns the next index in a pseudo-random order, to defeat CPU prefetching. {@code count} must be a power of two.
      */
     private static int successor(long number, int count) {

@@ -97,7 +97,7 @@ class FullNatAndProxyProtocolTest {
     @Nested
     @Order(2)
     @ParameterizedClass(name = "{0}, {2} with {1}")
-    @CsvSource({"NATIVE, full-nat, v1", "TC, full-nat, v2", "GENERIC, nat, v2"})
+    @CsvSource({"NATIVE, full-nat, v1", "NATIVE, full-nat, v2", "TC, full-nat, v2", "GENERIC, nat, v2"})
     class ProxyProtocol extends InEachMode {
 
         @Parameter(1)
