@@ -27,6 +27,7 @@ __noinline int challenge_number(struct flow_key *key)
 	if (!key)
 		return 0;
 	hash = siphash_begin((__u64[2]){ settings->table_key, ~settings->table_key });
+#pragma clang loop unroll(disable)
 	for (int i = 0; i < 4; i++)
 		siphash_add(&hash, (__u64)key->source[i] << 32 | key->destination[i]);
 	siphash_add(&hash, (__u32)key->source_port << 16 | key->destination_port);

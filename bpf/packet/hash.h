@@ -60,6 +60,7 @@ static __always_inline __u64 siphash_end(struct siphash *hash)
 {
 	siphash_add(hash, hash->bytes << 56);
 	hash->v[2] ^= 0xff;
+#pragma clang loop unroll(disable) /* a shorter program is verified sooner */
 	for (int i = 0; i < 3; i++)
 		siphash_round(hash->v);
 	return hash->v[0] ^ hash->v[1] ^ hash->v[2] ^ hash->v[3];
