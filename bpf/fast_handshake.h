@@ -253,23 +253,70 @@ static __always_inline bool is_within_handshake_rate(__u32 id, const struct sett
 	return !(settings->flags & (SETTINGS_PROVEN_SOURCES | SETTINGS_PROVEN_TARGETS)) || take_handshake_token(id);
 }
 
-/* Marks a flow as established, and counts it. Returns false if the flow has changed since begin_read(). */
-static __always_inline bool confirm_if_unchanged(const struct unlocked_read *read, __u32 id,
-						 struct target_counters *counters, const struct settings *settings)
+/* Whether a client's packet may establish its flow, which requires that the flow has no PROXY header. */
+static __always_inline bool client_ack_confirms(const struct unlocked_read *read, hook_context *context, __u32 family,
+						const struct target_counters *counters, const struct settings *settings)
 {
-	const __u64 word = word_after_handshake(read->word);
-	const __u32 now = jiffies();
-	struct flow copy;
+	return !(read->flow->mode & MODE_PROXY) && target_hop_is_fresh(counters, settings, jiffies()) &&
+	       (family == FAMILY_V4 ? is_final_ack(read, context, FAMILY_V4, &counters->hop) :
+				      is_final_ack(read, context, FAMILY_V6, &counters->hop)) &&
+	       has_capacity_for(read->flow, settings);
+}
 
-	bpf_spin_lock(&read->bucket->lock);
-	if (!is_unchanged(read)) {
-		bpf_spin_unlock(&read->bucket->lock);
+/* Whether the packet is the target's ACK of this flow's PROXY header. "family" must be a constant. */
+static __always_inline bool matches_header_ack(const struct unlocked_read *read, hook_context *context,
+					       enum family family)
+{
+	struct packet packet;
+	const void *frame = read_matching_packet(read, context, &packet, family, DIRECTION_REPLY);
+
+	return frame && is_header_ack(&packet, frame + packet.transport, read->flow);
+}
+
+/* Whether a target's packet may establish its flow. The limits were applied before the PROXY header was sent. */
+static __always_inline bool target_ack_confirms(const struct unlocked_read *read, hook_context *context, __u32 id,
+						__u32 family, const struct target_counters *counters,
+						const struct settings *settings)
+{
+	return state_of(read->word) == FLOW_SYN_RECEIVED && arrives_from_target(context, counters, settings) &&
+	       (family == FAMILY_V4 ? matches_header_ack(read, context, FAMILY_V4) :
+				      matches_header_ack(read, context, FAMILY_V6)) &&
+	       !is_full(expiry_find(), settings) && is_in_home_bucket(id);
+}
+
+/*
+ * Marks a flow as established, for the client's ACK of the SYN-ACK or the target's ACK of the PROXY header. Returns
+ * false, and leaves the flow unchanged, if the packet needs the slow path.
+ */
+__noinline bool accept_final_ack(hook_context *context, __u32 id, __u64 word, __u32 family, enum direction direction)
+{
+	const struct settings *settings = settings_find();
+	const bool is_from_client = direction == DIRECTION_FORWARD;
+	struct target_counters *counters;
+	struct unlocked_read read;
+	struct flow copy;
+	__u32 now;
+
+	if (strips_vlan_tags(context->ingress_ifindex) ||
+	    !begin_read(&read, id, word, is_from_client ? 0 : ANSWERED_HEADER, settings))
+		return false;
+	counters = counters_of(read.flow->target);
+	if (!counters ||
+	    !(likely(is_from_client) ? client_ack_confirms(&read, context, family, counters, settings) :
+				       target_ack_confirms(&read, context, id, family, counters, settings)) ||
+	    !is_sole_record(&read, id) || (is_from_client && !is_within_handshake_rate(id, settings)))
+		return false;
+	now = jiffies();
+	bpf_spin_lock(&read.bucket->lock);
+	if (!is_unchanged(&read)) {
+		bpf_spin_unlock(&read.bucket->lock);
 		return false;
 	}
-	copy = *read->flow;
-	flow_reset_for_confirm(read->flow, now);
-	record_set_state(read->bucket, way_of(id), word);
-	bpf_spin_unlock(&read->bucket->lock);
+	copy = *read.flow;
+	word = word_after_handshake(word);
+	flow_reset_for_confirm(read.flow, now);
+	record_set_state(read.bucket, way_of(id), word);
+	bpf_spin_unlock(&read.bucket->lock);
 	/* Decrement the count of half-open flows, as record_store() does in the slow path. */
 	per_cpu_add(&counters->half_open, -1);
 	count_handshake(counters, flow_proxy(&copy), copy.target, HANDSHAKE_COMPLETED);
@@ -278,28 +325,6 @@ static __always_inline bool confirm_if_unchanged(const struct unlocked_read *rea
 	if (settings->flags & SETTINGS_TOTALS)
 		totals_flush(id, DIRECTION_FORWARD, 0);
 	return true;
-}
-
-/*
- * Marks a flow without a PROXY header as established. Returns false, and leaves the flow unchanged, if the packet needs
- * the slow path.
- */
-__noinline bool accept_final_ack(hook_context *context, __u32 id, __u64 word, __u32 family)
-{
-	const struct settings *settings = settings_find();
-	struct target_counters *counters;
-	struct unlocked_read read;
-
-	if (strips_vlan_tags(context->ingress_ifindex) || !begin_read(&read, id, word, 0, settings) ||
-	    read.flow->mode & MODE_PROXY)
-		return false;
-	counters = counters_of(read.flow->target);
-	if (!counters || !target_hop_is_fresh(counters, settings, jiffies()) ||
-	    !(family == FAMILY_V4 ? is_final_ack(&read, context, FAMILY_V4, &counters->hop) :
-				    is_final_ack(&read, context, FAMILY_V6, &counters->hop)) ||
-	    !has_capacity_for(read.flow, settings) || !is_sole_record(&read, id))
-		return false;
-	return is_within_handshake_rate(id, settings) && confirm_if_unchanged(&read, id, counters, settings);
 }
 
 #endif

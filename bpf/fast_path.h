@@ -10,8 +10,9 @@
  * Any step can give up, and leave the rest of the work to the slow path. This is safe even if the
  * fast path has already updated the flow: to the slow path, the packet just looks like a retransmission.
  *
- * fast_proxy_header.h replaces step 2 for the packets after the SYN-ACK of a flow with a PROXY header. If it gives up, the
- * packet goes straight to TC, because the slow path would only repeat the lookup and then defer the packet.
+ * In step 2, fast_proxy_header.h adds a PROXY header to the client's packets until the target acknowledges it. If the
+ * fast path gives up on such a handshake, the packet goes straight to TC, because the slow path would only repeat the
+ * lookup and then defer the packet.
  *
  * For speed, steps 1 and 3 are inlined for each address family and direction. Inlining keeps the variables in
  * registers, and saves about 15 ns per call on CPUs that need return thunks against Spectre.
@@ -127,7 +128,7 @@ static __always_inline int forward_request(hook_context *context, struct packet 
 				if (!frame)
 					return FAST_REWRITE_FAILED;
 			} else if (is_in(IN_HANDSHAKE, state_of(found.word)) &&
-				   accept_final_ack(context, found.id, found.word, packet->family)) {
+				   accept_final_ack(context, found.id, found.word, packet->family, DIRECTION_FORWARD)) {
 				found.word = word_after_handshake(found.word);
 			} else {
 				return SLOW_PATH;
@@ -182,7 +183,7 @@ static __always_inline int forward_reply(hook_context *context, struct packet *p
 				return mode_header_is_pending(found.flow) ? XDP_PASS : SLOW_PATH;
 		} else if (!mode_header_is_pending(found.flow)) {
 			return SLOW_PATH;
-		} else if (accept_header_ack(context, found.id, found.word, packet->family)) {
+		} else if (accept_final_ack(context, found.id, found.word, packet->family, DIRECTION_REPLY)) {
 			found.word = word_after_handshake(found.word);
 		} else {
 			return XDP_PASS;

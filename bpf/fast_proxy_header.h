@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The XDP fast path for sending a PROXY header of version 2. It covers the packets that differ from a plain handshake:
- * the client's ACK and first data, which both carry the header, and the target's ACK of the header.
+ * The XDP fast path for sending a PROXY header of version 2. The client's ACK and its first data both carry the header.
+ * fast_handshake.h handles the SYN-ACK, and the target's ACK of the header.
  *
  * TC handles all other cases, such as version 1, or data that must wait for the header's ACK; see proxy/handshake.h.
  */
@@ -69,38 +69,6 @@ __noinline bool accept_header_carrier(hook_context *context, __u32 id, __u64 wor
 	if (!answered && (is_target_full(read.flow->target, settings) || !is_within_handshake_rate(id, settings)))
 		return false;
 	return note_header(&read, id, answered);
-}
-
-/* Whether the packet is the target's ACK of this flow's PROXY header. "family" must be a constant. */
-static __always_inline bool matches_header_ack(const struct unlocked_read *read, hook_context *context,
-					       enum family family)
-{
-	struct packet packet;
-	const void *frame = read_matching_packet(read, context, &packet, family, DIRECTION_REPLY);
-
-	return frame && is_header_ack(&packet, frame + packet.transport, read->flow);
-}
-
-/*
- * Marks a flow as established if the target's packet acknowledges the PROXY header. Returns false, and leaves the flow
- * unchanged, if the packet needs TC.
- */
-__noinline bool accept_header_ack(hook_context *context, __u32 id, __u64 word, __u32 family)
-{
-	const struct settings *settings = settings_find();
-	struct target_counters *counters;
-	struct unlocked_read read;
-
-	if (strips_vlan_tags(context->ingress_ifindex) || state_of(word) != FLOW_SYN_RECEIVED ||
-	    !begin_read(&read, id, word, ANSWERED_HEADER, settings))
-		return false;
-	counters = counters_of(read.flow->target);
-	if (!arrives_from_target(context, counters, settings) ||
-	    !(family == FAMILY_V4 ? matches_header_ack(&read, context, FAMILY_V4) :
-				    matches_header_ack(&read, context, FAMILY_V6)) ||
-	    is_full(expiry_find(), settings) || !is_in_home_bucket(id) || !is_sole_record(&read, id))
-		return false;
-	return confirm_if_unchanged(&read, id, counters, settings);
 }
 
 #endif
