@@ -42,7 +42,11 @@ static __always_inline bool has_cached_hop(union hop_words *to_client, const str
 	if (flow->protocol == IPPROTO_UDP && now - flow->target_checked >= settings->hz &&
 	    state_of(found->word) != FLOW_UDP_NEW)
 		return false;
-	return target_hop_is_fresh(counters, settings, now);
+	/*
+	 * A request gets here in FLOW_SYN_RECEIVED only with an inserted PROXY header, which the slow path would drop.
+	 * accept_header_carrier() has just found its hop fresh, so use that hop even if it has expired since.
+	 */
+	return likely(target_hop_is_fresh(counters, settings, now)) || state_of(found->word) == FLOW_SYN_RECEIVED;
 }
 
 /* A multi-buffer packet can be sent if it is complete and the outgoing interface supports multi-buffer XDP. */
