@@ -140,6 +140,8 @@ final class FastProxyHeaderRows {
                     assertGoesStraightToTc(script, Side.SERVERS, proxied.reply(ACK, FIRST_SEQ));
                     proxied.acknowledgeHeader();
                 }),
+                fastOpen("its standard option", new byte[] {34, 2, 1, 1}),
+                fastOpen("its experimental option", new byte[] {(byte) 254, 4, (byte) 0xf9, (byte) 0x89}),
                 Row.of("packets that cannot carry the PROXY header go straight to TC until its ACK", script -> {
                     ProxiedConnection proxied = awaitingAck(script);
                     List<Packet> unsuitable = List.of(
@@ -163,9 +165,19 @@ final class FastProxyHeaderRows {
                 }));
     }
 
+    private static Row fastOpen(String name, byte[] option) {
+        return Row.of("a first SYN that asks for Fast Open with " + name + " loses the option", script -> {
+            ProxiedConnection proxied = ProxiedConnection.v2(script);
+            Packet shifted = proxied.request(SYN, CLIENT_ISN - proxied.header().length, new byte[] {1, 1, 1, 1}, EMPTY);
+            script.fromClient(proxied.request(SYN, CLIENT_ISN, option, EMPTY))
+                    .counting(Count.SYNS)
+                    .sent(script.forwarded(shifted));
+        });
+    }
+
     private static Stream<Row> refused() {
         return Stream.of(
-                Row.of("an empty ACK with a wrong number does not become the PROXY header", script -> {
+                Row.of("an empty ACK with a wrong acknowledgment number does not become the PROXY header", script -> {
                             ProxiedConnection proxied = awaitingAck(script);
                             Transport.Tcp ack =
                                     (Transport.Tcp) emptyAck(proxied).transport();
