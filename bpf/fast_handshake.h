@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The XDP fast path for the SYN-ACK and the final ACK of a TCP handshake, and for the first reply of a UDP flow. For a
- * flow's first packet, see fast_new_flow.h.
+ * The XDP fast path for the SYN-ACK and the final ACK of a TCP handshake, and for the first reply of a UDP flow. With a
+ * PROXY header, the final ACK is the target's ACK of the header. For a flow's first packet, see fast_new_flow.h.
  */
 #ifndef WEIR_FAST_HANDSHAKE_H
 #define WEIR_FAST_HANDSHAKE_H
@@ -162,7 +162,8 @@ __noinline bool accept_first_reply(hook_context *context, __u32 id, __u64 word, 
 		return false;
 	/*
 	 * A client can use one source port for several VIPs, and a plain NAT reply does not contain the VIP. If several
-	 * flows could match, let the slow path choose. With a PROXY header, it must also end the client's older flows.
+	 * flows could match, let the slow path choose. With a PROXY header, the slow path must also end
+	 * older flows from the same client port.
 	 */
 	if ((!mode_translates_source(read.flow) || mode_header_is_pending(read.flow)) && !is_sole_record(&read, id))
 		return false;
@@ -247,7 +248,7 @@ static __always_inline bool is_final_ack(const struct unlocked_read *read, hook_
 	return !is_for_own_server_inline(context, &packet);
 }
 
-/* Whether a rate limit that counts handshakes allows this one; see take_handshake_token(). */
+/* Whether a rate limit that counts handshakes allows this flow's handshake; see take_handshake_token(). */
 static __always_inline bool is_within_handshake_rate(__u32 id, const struct settings *settings)
 {
 	return !(settings->flags & (SETTINGS_PROVEN_SOURCES | SETTINGS_PROVEN_TARGETS)) || take_handshake_token(id);

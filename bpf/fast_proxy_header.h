@@ -11,8 +11,8 @@
 #include "fast_handshake.h"
 
 /*
- * Records that the header is about to be sent. Returns false if the flow has changed since begin_read(), which
- * includes that another CPU has sent the first header.
+ * Records that the header is about to be sent. Returns false if the flow has changed since begin_read(), or if another
+ * CPU has sent the first header meanwhile.
  */
 static __always_inline bool note_header(const struct unlocked_read *read, __u32 id, __u8 answered)
 {
@@ -45,8 +45,8 @@ static __always_inline bool can_add_header(const struct unlocked_read *read, hoo
 }
 
 /*
- * Admits a client's packet as a carrier of the PROXY header, which the caller must then insert. Returns false, and
- * leaves the flow unchanged, if the packet needs TC.
+ * Checks that the PROXY header can be added to this packet, applies the limits, and records the header as sent. The
+ * caller must then insert it. Returns false, and leaves the flow unchanged, if the packet needs TC.
  */
 __noinline bool accept_header_carrier(hook_context *context, __u32 id, __u64 word, __u32 family)
 {

@@ -29,7 +29,7 @@ struct load {
 	__u32 port_secret;
 	/* The position in the cycle of source ports. Indexed by the NAT source address, modulo PORT_ROTATIONS. */
 	__u16 port_counters[PORT_ROTATIONS];
-	/* Source port searches that have reused a port since the last fresh one was found; see mode/source_port.h. */
+	/* Consecutive slow path searches that have found no fresh source port; see mode/source_port.h. */
 	__u32 searches_without_fresh;
 	__u32 searches_in_time_wait; /* searches that have chosen a port in TIME-WAIT since a better one was found */
 };

@@ -40,7 +40,7 @@ static __always_inline bool hook_may_miss_vlan(const struct packet *packet);
  */
 static __always_inline bool must_defer_to_tc(const struct packet *packet, const struct hop *hop);
 
-/* Whether the pipeline can send a PROXY protocol header at the current hook. In XDP, only the fast path can. */
+/* Whether balance() can send a PROXY header at this hook. False in XDP, where only fast_proxy_header.h sends it. */
 static __always_inline bool hook_sends_headers(void);
 
 /*

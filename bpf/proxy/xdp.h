@@ -33,7 +33,7 @@ static __always_inline bool begin_flow_with_header(hook_context *context, struct
 	return can_shift_syn(context, packet, flow);
 }
 
-/* Forwards a SYN for which the fast path has found no free NAT source port. Leaves all other packets to TC. */
+/* Forwards the flow's own SYN, for example after the slow path has chosen its port. Leaves other packets to TC. */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress)
 {
 	(void)egress;
@@ -57,6 +57,7 @@ static __always_inline bool acknowledges_shifted_syn(const struct tcphdr *tcp, c
 static __always_inline bool may_carry_header(const struct packet *packet, const struct tcphdr *tcp,
 					     const struct flow *flow)
 {
+	/* The length is negative, and so refused, if the TCP header is longer than the IP packet. */
 	const int data_bytes = tcp_payload_length(packet, tcp);
 
 	return (packet->tcp_flags & ~TCP_PSH) == TCP_ACK && !tcp->urg_ptr && data_bytes >= (flow->answered ? 1 : 0) &&
