@@ -144,7 +144,12 @@ final class Acceptor implements AutoCloseable {
             incoming.close();
         }
         try {
-            incoming.serve();
+            if (session.kind().usesPlatformThreads()) {
+                Interrupts.await(
+                        Thread.ofPlatform().daemon().name("weir-link-reader").start(incoming::serve)::join);
+            } else {
+                incoming.serve();
+            }
         } finally {
             connections.remove(key, incoming);
         }

@@ -30,4 +30,12 @@ public enum LinkKind {
     public int queueBytes() {
         return queueBytes;
     }
+
+    /**
+     * Whether each end of such a link has its own platform thread. Flow replication sends thousands of frames per
+     * second, and waking a virtual thread for a frame costs more than encrypting and sending it.
+     */
+    boolean usesPlatformThreads() {
+        return this == FLOWS;
+    }
 }

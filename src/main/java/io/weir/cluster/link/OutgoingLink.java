@@ -61,9 +61,10 @@ public final class OutgoingLink implements AutoCloseable {
         this.dialer = dialer;
         this.listener = listener;
         this.queue = new FrameQueue(kind.queueBytes());
-        this.thread = Thread.ofVirtual()
-                .name("weir-link-" + kind + "-" + destination.address())
-                .start(this::run);
+        Thread.Builder builder =
+                kind.usesPlatformThreads() ? Thread.ofPlatform().daemon() : Thread.ofVirtual();
+        this.thread =
+                builder.name("weir-link-" + kind + "-" + destination.address()).start(this::run);
     }
 
     public boolean offer(byte[] frame) {
