@@ -78,6 +78,28 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         return status;
     }
 
+    /**
+     * Waits until this node has the flows of all connected peers, or until the limit has passed. Returns false at once
+     * if no flows are missing.
+     */
+    public synchronized boolean awaitInSync(Duration limit) throws InterruptedException {
+        if (status.inSync()) {
+            return false;
+        }
+        long deadline = System.nanoTime() + limit.toNanos();
+        while (!status.inSync() && deadline - System.nanoTime() > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+        }
+        return true;
+    }
+
+    private synchronized void publish(ReplicationStatus latest) {
+        status = latest;
+        if (latest.inSync()) {
+            notifyAll();
+        }
+    }
+
     /** A progress counter for the initial sync. It increases while any peer is preparing or sending its flows. */
     public long progress() {
         return progress;
@@ -149,7 +171,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         CompletableFuture<Void> started = new CompletableFuture<>();
         enqueue(now -> {
             exchange.compareNow(now);
-            status = exchange.status(now);
+            publish(exchange.status(now));
             started.complete(null);
         });
         return started;
@@ -229,7 +251,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
             publishedAt = now;
             progress = exchange.progress();
             incomplete = exchange.incompletePeers();
-            status = exchange.status(now);
+            publish(exchange.status(now));
         }
     }
 

@@ -99,7 +99,8 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     synchronized void start() {
         vipFile.start(scheduler);
-        readyFile = Optional.of(new ReadyFile(pinPath, node::status, this::startupBlocker, this::vipBlocker));
+        readyFile = Optional.of(
+                new ReadyFile(pinPath, node::status, this::startupBlocker, this::vipBlocker, this::awaitFlowCopy));
         scheduler.every("bgp", Announcer.INTERVAL, announcer::poll);
         scheduler.loop("address-hook", hook::callIfDue);
         node.outages.poll();
@@ -107,6 +108,10 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private Optional<String> startupBlocker() {
         return node.clusterService.flatMap(ClusterService::syncBlocker).or(node.probes::startupBlocker);
+    }
+
+    private boolean awaitFlowCopy(Duration limit) throws InterruptedException {
+        return node.clusterService.isPresent() && node.clusterService.get().awaitFlowCopy(limit);
     }
 
     private Optional<String> vipBlocker() {

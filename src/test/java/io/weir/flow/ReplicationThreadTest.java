@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -97,6 +98,29 @@ class ReplicationThreadTest {
         Await.until("the peer has 600 replicas", () -> node2.status().shadows() == 600);
         Await.until("all flows are replicated", () -> node1.status().unprotected() == 0);
         Await.until("the lag is known", () -> node1.status().lagMedian().isPositive());
+    }
+
+    @Test
+    void awaitInSync_waits_for_the_flows_of_a_connected_peer_and_ends_when_they_have_arrived() throws Exception {
+        CountDownLatch scanLatch = new CountDownLatch(1);
+        ReplicationThread node1 =
+                start(NODE_1, new FakeFlowTable(500, scanLatch), new ModelTables(System::nanoTime, 1, 1));
+        ReplicationThread node2 = start(NODE_2, new NoFlows(), peerTables);
+        assertThat(node2.awaitInSync(Duration.ofDays(1))).as("without a peer").isFalse();
+        link(NODE_1, node1, NODE_2, node2);
+        Await.until("the peer's flows are missing", () -> !node2.status().inSync());
+        assertThat(node2.awaitInSync(Duration.ofMillis(1)))
+                .as("after the limit")
+                .isTrue();
+
+        FutureTask<Boolean> waiting = new FutureTask<>(() -> node2.awaitInSync(Duration.ofDays(1)));
+        Thread waiter = Thread.ofPlatform().daemon().start(waiting);
+        Await.until("the thread waits", () -> waiter.getState() == Thread.State.TIMED_WAITING);
+        scanLatch.countDown();
+
+        Await.until("the wait has ended", waiting::isDone);
+        assertThat(waiting.get()).isTrue();
+        assertThat(node2.status().shadows()).isEqualTo(500);
     }
 
     @Test

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,17 +28,25 @@ public final class ReadyFile implements AutoCloseable {
     private static final Duration SYNC_POLL_INTERVAL = Duration.ofMillis(20);
 
     private static final String READY = "ready";
+    private static final Pattern WHITESPACE = Pattern.compile("\\s+");
 
     private final LineFile file;
     private final Supplier<Snapshot> snapshots;
     private final Supplier<Optional<String>> outOfSync;
     private final Supplier<Optional<String>> otherBlocker;
+    private final FlowCopy flowCopy;
     private final Scheduler scheduler = new Scheduler();
     private boolean wasInSync;
     private boolean isFailing;
     private String lastWritten;
     private String lastLogged;
     private volatile Optional<String> reason = Optional.empty();
+
+    /** The longest step of the first sync: copying the peers' flows. Frequent polling would slow that step down. */
+    public interface FlowCopy {
+        /** Waits until the copy has finished or the limit has passed. Returns false at once if no copy is running. */
+        boolean await(Duration limit) throws InterruptedException;
+    }
 
     /**
      * @param outOfSync supplies the reason why the node is not in sync with its peers, or empty
@@ -47,7 +56,9 @@ public final class ReadyFile implements AutoCloseable {
             Path pinPath,
             Supplier<Snapshot> snapshots,
             Supplier<Optional<String>> outOfSync,
-            Supplier<Optional<String>> otherBlocker) {
+            Supplier<Optional<String>> otherBlocker,
+            FlowCopy flowCopy) {
+        this.flowCopy = flowCopy;
         this.otherBlocker = otherBlocker;
         this.file = RuntimeFile.READY.of(pinPath);
         this.snapshots = snapshots;
@@ -76,7 +87,11 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     private void sleepAndUpdate() throws InterruptedException {
-        Thread.sleep(wasInSync ? POLL_INTERVAL : SYNC_POLL_INTERVAL);
+        if (wasInSync) {
+            Thread.sleep(POLL_INTERVAL);
+        } else if (!flowCopy.await(POLL_INTERVAL)) {
+            Thread.sleep(SYNC_POLL_INTERVAL);
+        }
         try {
             update();
             isFailing = false;
@@ -95,7 +110,8 @@ public final class ReadyFile implements AutoCloseable {
 
     public synchronized void update() {
         reason = findBlocker();
-        String text = reason.map(cause -> "not-ready " + cause.replaceAll("\\s+", " "))
+        String text = reason.map(
+                        cause -> "not-ready " + WHITESPACE.matcher(cause).replaceAll(" "))
                 .orElse(READY);
         if (!text.equals(lastWritten)
                 && file.tryWrite(List.of(text), "keepalived does not learn whether this host is ready")) {

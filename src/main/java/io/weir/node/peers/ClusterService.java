@@ -271,6 +271,11 @@ public final class ClusterService implements AutoCloseable {
         return initialSync.blocker();
     }
 
+    /** See {@link ReplicationThread#awaitInSync}. */
+    public boolean awaitFlowCopy(Duration limit) throws InterruptedException {
+        return flows.isPresent() && flows.get().awaitInSync(limit);
+    }
+
     Optional<String> exclusion() {
         return membership
                 .olderDuplicate()

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -42,26 +43,55 @@ class ReadyFileTest {
 
     @Test
     void a_synchronized_node_stays_ready_across_a_process_restart() {
-        try (ReadyFile _ = new ReadyFile(pinPath, this::snapshot, () -> syncProblem, () -> forwardingProblem)) {
+        try (ReadyFile _ =
+                new ReadyFile(pinPath, this::snapshot, () -> syncProblem, () -> forwardingProblem, _ -> false)) {
             awaitText("not-ready it draws connections of lb-2");
             syncProblem = Optional.empty();
             awaitText("ready");
             syncProblem = Optional.of("lb-2 is new");
         }
         assertThat(text()).isEqualTo("ready");
-        try (ReadyFile _ = new ReadyFile(pinPath, this::snapshot, () -> syncProblem, () -> forwardingProblem)) {
+        try (ReadyFile _ =
+                new ReadyFile(pinPath, this::snapshot, () -> syncProblem, () -> forwardingProblem, _ -> false)) {
             assertThat(text()).isEqualTo("ready");
         }
         RuntimeFile.READY.of(pinPath).remove();
-        try (ReadyFile _ = new ReadyFile(pinPath, this::snapshot, () -> syncProblem, () -> forwardingProblem)) {
+        try (ReadyFile _ =
+                new ReadyFile(pinPath, this::snapshot, () -> syncProblem, () -> forwardingProblem, _ -> false)) {
             awaitText("not-ready lb-2 is new");
+        }
+    }
+
+    @Test
+    void readiness_is_checked_when_the_copy_of_the_flows_ends_and_not_before() {
+        Semaphore copyEnded = new Semaphore(0);
+        AtomicInteger polls = new AtomicInteger();
+        Supplier<Optional<String>> source = () -> {
+            polls.incrementAndGet();
+            return syncProblem;
+        };
+        ReadyFile.FlowCopy copy = _ -> {
+            copyEnded.acquire();
+            return true;
+        };
+        try (ReadyFile _ = new ReadyFile(pinPath, this::snapshot, source, () -> forwardingProblem, copy)) {
+            Await.until("the poller waits for the copy", copyEnded::hasQueuedThreads);
+            assertThat(polls).hasValue(1);
+            syncProblem = Optional.empty();
+            copyEnded.release();
+            awaitText("ready");
+
+            // After the first sync, a running copy must not delay the news that the node cannot forward.
+            forwardingProblem = Optional.of("forwarding is off");
+            awaitText("not-ready forwarding is off");
         }
     }
 
     @Test
     void a_node_is_not_ready_while_detached_or_unable_to_forward() {
         syncProblem = Optional.empty();
-        try (ReadyFile _ = new ReadyFile(pinPath, this::snapshot, () -> syncProblem, () -> forwardingProblem)) {
+        try (ReadyFile _ =
+                new ReadyFile(pinPath, this::snapshot, () -> syncProblem, () -> forwardingProblem, _ -> false)) {
             awaitText("ready");
             attachMode = Optional.empty();
             awaitText("not-ready the data path is not attached to eth0: because");
@@ -85,7 +115,7 @@ class ReadyFileTest {
             }
             return syncProblem;
         };
-        try (ReadyFile _ = new ReadyFile(pinPath, this::snapshot, source, () -> forwardingProblem)) {
+        try (ReadyFile _ = new ReadyFile(pinPath, this::snapshot, source, () -> forwardingProblem, _ -> false)) {
             awaitText("not-ready it draws connections of lb-2");
             isFailing.set(true);
             Await.until("two polls have failed", () -> polls.get() >= 2);
@@ -103,7 +133,8 @@ class ReadyFileTest {
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
         logger.addAppender(log);
-        try (ReadyFile file = new ReadyFile(pinPath, this::snapshot, () -> syncProblem, () -> forwardingProblem)) {
+        try (ReadyFile file =
+                new ReadyFile(pinPath, this::snapshot, () -> syncProblem, () -> forwardingProblem, _ -> false)) {
             file.update();
             forwardingProblem = Optional.of("forwarding is off");
             file.update();
