@@ -16,6 +16,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import io.weir.model.TranslatedSource;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -28,11 +29,19 @@ final class ChangesReader {
 
     private ChangesReader() {}
 
-    static List<FlowFrame.Change> read(ByteBuffer frame) {
+    /** @param version the version in the frame's header; it must be the oldest one that can encode all the flows */
+    static List<FlowFrame.Change> read(ByteBuffer frame, int version) {
         // Arrays, because the C1 compiler cannot inline the methods of List.
         Listener[] listeners = Frames.list(frame, ChangesReader::listener).toArray(new Listener[0]);
         Endpoint[] targets = Frames.list(frame, ChangesReader::target).toArray(new Endpoint[0]);
-        return Frames.list(frame, bytes -> change(bytes, listeners, targets));
+        FlowFrame.Change[] changes = new FlowFrame.Change[frame.getChar()];
+        int neededVersion = FlowFrameWriter.VERSION;
+        for (int i = 0; i < changes.length; i++) {
+            changes[i] = change(frame, listeners, targets);
+            neededVersion = Math.max(neededVersion, FlowFrameWriter.versionFor(changes[i].flow()));
+        }
+        require(neededVersion == version, FlowFrameReader.WRONG_VERSION);
+        return Arrays.asList(changes);
     }
 
     private static Listener listener(ByteBuffer frame) {

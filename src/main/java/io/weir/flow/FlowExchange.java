@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
@@ -136,8 +137,7 @@ final class FlowExchange {
     /** Call this after each batch of events and frames, and at the time given by {@link #nextTickAt}. */
     void tick(long now) {
         checkLostEvents(now);
-        boolean complete = outgoing.keySet().stream()
-                .allMatch(peer -> owners.incoming(peer).hasAllFlows());
+        boolean complete = holdsForAllPeers(IncomingStream::hasAllFlows);
         incoming.values().forEach(peer -> {
             peer.dropStale(complete, now);
             peer.tick(now);
@@ -211,7 +211,17 @@ final class FlowExchange {
     }
 
     boolean isInSync() {
-        return outgoing.keySet().stream().allMatch(peer -> owners.incoming(peer).isInSync());
+        return holdsForAllPeers(IncomingStream::isInSync);
+    }
+
+    /** Tests the stream from each connected peer. Uses a loop, because it runs for every frame. */
+    private boolean holdsForAllPeers(Predicate<IncomingStream> condition) {
+        for (NodeId peer : outgoing.keySet()) {
+            if (!condition.test(owners.incoming(peer))) {
+                return false;
+            }
+        }
+        return true;
     }
 
     long progress() {

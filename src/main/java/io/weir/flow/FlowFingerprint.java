@@ -5,7 +5,6 @@ import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import java.util.Arrays;
-import java.util.List;
 
 /**
  * Computes a flow's fingerprint, a 64-bit hash that two nodes use to compare their flows. The hash is keyed with a
@@ -27,10 +26,10 @@ final class FlowFingerprint {
 
     private FlowFingerprint() {}
 
-    static long[] of(List<FlowRecord> flows, long secret) {
-        long[] fingerprints = new long[flows.size()];
+    static long[] of(FlowRecord[] flows, long secret) {
+        long[] fingerprints = new long[flows.length];
         for (int i = 0; i < fingerprints.length; i++) {
-            fingerprints[i] = of(flows.get(i), secret);
+            fingerprints[i] = of(flows[i], secret);
         }
         return fingerprints;
     }

@@ -59,7 +59,7 @@ final class FlowFingerprintSet {
     }
 
     long[] of(List<FlowRecord> flows) {
-        return FlowFingerprint.of(flows, secret);
+        return FlowFingerprint.of(flows.toArray(new FlowRecord[0]), secret);
     }
 
     /** Prefetches the next few slots into the CPU cache. Call it on every loop iteration. */

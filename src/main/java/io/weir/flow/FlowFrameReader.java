@@ -8,6 +8,8 @@ import java.util.BitSet;
 /** Parses the frames that {@link FlowFrameWriter} writes, and rejects any other input. */
 final class FlowFrameReader {
 
+    static final String WRONG_VERSION = "the content does not match the version";
+
     private FlowFrameReader() {}
 
     static boolean hasUnknownVersion(byte[] frame) {
@@ -22,28 +24,18 @@ final class FlowFrameReader {
         return Frames.parse(bytes, frame -> {
             int version = frame.get();
             require(isKnown(version), "unknown version");
-            FlowFrame parsed = body(FlowFrameType.ofNumber(frame.get()), frame);
-            require(versionOf(parsed) == version, "the content does not match the version");
-            return parsed;
+            FlowFrameType type = FlowFrameType.ofNumber(frame.get());
+            require(type == FlowFrameType.CHANGES || version == FlowFrameWriter.VERSION, WRONG_VERSION);
+            return body(type, version, frame);
         });
     }
 
-    private static int versionOf(FlowFrame frame) {
-        int version = FlowFrameWriter.VERSION;
-        if (frame instanceof FlowFrame.Changes changes) {
-            for (FlowFrame.Change change : changes.changes()) { // a stream would be slow without the C2 JIT
-                version = Math.max(version, FlowFrameWriter.versionFor(change.flow()));
-            }
-        }
-        return version;
-    }
-
-    private static FlowFrame body(FlowFrameType type, ByteBuffer frame) {
+    private static FlowFrame body(FlowFrameType type, int version, ByteBuffer frame) {
         FlowFrame.Head head = new FlowFrame.Head(frame.getInt(), frame.getInt(), frame.getInt());
         return switch (type) {
             case HELLO -> new FlowFrame.Hello(head, frame.getLong(), frame.getLong());
             case BEGIN -> new FlowFrame.Begin(head, buckets(frame));
-            case CHANGES -> new FlowFrame.Changes(head, ChangesReader.read(frame));
+            case CHANGES -> new FlowFrame.Changes(head, ChangesReader.read(frame, version));
             case END -> new FlowFrame.End(head, digest(frame));
             case SUM -> new FlowFrame.Sum(head, digest(frame));
             case BUCKET_SUMS -> sums(head, frame);

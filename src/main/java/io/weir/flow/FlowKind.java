@@ -17,6 +17,6 @@ public enum FlowKind {
     public static final FlowKind NEWEST = CROSS_FAMILY;
 
     boolean covers(FlowKind other) {
-        return compareTo(other) >= 0;
+        return ordinal() >= other.ordinal();
     }
 }

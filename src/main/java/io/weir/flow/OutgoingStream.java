@@ -136,7 +136,9 @@ final class OutgoingStream {
 
     /** Returns false if the send queue overflowed and the stream was restarted. */
     private boolean add(boolean open, FlowRecord original, long now) {
-        FlowRecord flow = link.readsCloseFlags() ? original : original.withCloseFlags(CloseFlags.NONE);
+        FlowRecord flow = original.closeFlags().isEmpty() || link.readsCloseFlags()
+                ? original
+                : original.withCloseFlags(CloseFlags.NONE);
         if (batch.isEmpty()) {
             batchSince = now;
         }
@@ -183,9 +185,12 @@ final class OutgoingStream {
         return queue.isEmpty() && inFlight.size() < WINDOW;
     }
 
-    void onScanned(FlowRecord flow, long fingerprint, long now) {
-        if (isSyncing() && own.includes(flow) && scannedBuckets.get(FlowFingerprint.bucket(fingerprint))) {
-            add(true, flow, now);
+    void onScanned(FlowRecord[] flows, long[] fingerprints, long now) {
+        boolean wantsAll = state == State.SYNCING;
+        for (int i = 0; i < flows.length && isSyncing(); i++) {
+            if (own.includes(flows[i]) && (wantsAll || scannedBuckets.get(FlowFingerprint.bucket(fingerprints[i])))) {
+                add(true, flows[i], now);
+            }
         }
     }
 

@@ -2,7 +2,6 @@ package io.weir.flow;
 
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -37,7 +36,7 @@ final class OwnFlowIndex {
     void update(boolean open, FlowRecord flow) {
         long fingerprint = fingerprint(flow);
         if (open) {
-            put(flow, fingerprint);
+            put(fingerprint, byKind[flow.kind().ordinal()], byKind);
             opened[flow.kind().ordinal()]++;
         } else {
             for (FlowFingerprintSet flows : byKind) {
@@ -46,11 +45,11 @@ final class OwnFlowIndex {
         }
     }
 
-    private void put(FlowRecord flow, long fingerprint) {
-        FlowFingerprintSet ofKind = byKind[flow.kind().ordinal()];
+    /** @param candidates the sets that may already hold the flow */
+    private static void put(long fingerprint, FlowFingerprintSet ofKind, FlowFingerprintSet[] candidates) {
         ofKind.put(fingerprint);
         // If the proxy's mode has changed, an earlier flow from the same client port can be of another kind.
-        for (FlowFingerprintSet flows : byKind) {
+        for (FlowFingerprintSet flows : candidates) {
             if (flows != ofKind && flows.size() > 0) {
                 flows.remove(fingerprint);
             }
@@ -93,17 +92,25 @@ final class OwnFlowIndex {
     }
 
     /** Adds the flows that a scan has found, and returns their fingerprints in the same order. */
-    long[] putScanned(List<FlowRecord> batch) {
+    long[] putScanned(FlowRecord... batch) {
         long[] fingerprints = FlowFingerprint.of(batch, secret);
-        FlowFingerprintSet[] nonEmpty =
-                Arrays.stream(byKind).filter(flows -> flows.size() > 0).toArray(FlowFingerprintSet[]::new);
+        FlowFingerprintSet[] nonEmpty = nonEmptySets();
         for (int i = 0; i < fingerprints.length; i++) {
+            FlowFingerprintSet ofKind = byKind[batch[i].kind().ordinal()];
             for (FlowFingerprintSet flows : nonEmpty) {
                 flows.prefetch(fingerprints, i);
             }
-            put(batch.get(i), fingerprints[i]);
+            boolean wasEmpty = ofKind.size() == 0;
+            put(fingerprints[i], ofKind, nonEmpty);
+            if (wasEmpty) {
+                nonEmpty = nonEmptySets();
+            }
         }
         return fingerprints;
+    }
+
+    private FlowFingerprintSet[] nonEmptySets() {
+        return Arrays.stream(byKind).filter(flows -> flows.size() > 0).toArray(FlowFingerprintSet[]::new);
     }
 
     /** Ends a table scan. Removes each flow that the scan did not find, because its close event must have been lost. */

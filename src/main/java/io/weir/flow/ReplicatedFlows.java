@@ -2,10 +2,10 @@ package io.weir.flow;
 
 import io.weir.flow.FlowFrame.Change;
 import io.weir.flow.Replicas.Result;
-import io.weir.model.MappedList;
 import io.weir.model.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
@@ -242,13 +242,19 @@ final class ReplicatedFlows {
     void apply(List<Change> changes, long delayMillis, long now) {
         long maxTracked = maxTracked();
         boolean hasOwnFlows = !owners.index().isEmpty();
-        long[] fingerprints = flows.of(MappedList.of(changes, Change::flow));
-        List<FlowRecord> open = new ArrayList<>(changes.size());
+        // Arrays, because the C1 compiler cannot inline the methods of List.
+        Change[] all = changes.toArray(new Change[0]);
+        FlowRecord[] open = new FlowRecord[all.length];
+        int openCount = 0;
+        long[] fingerprints = new long[all.length];
+        for (int i = 0; i < all.length; i++) {
+            fingerprints[i] = flows.of(all[i].flow());
+        }
         List<FlowRecord> conflicts = new ArrayList<>();
         List<FlowRecord> closed = new ArrayList<>();
         for (int i : FlowFingerprint.lastIndices(fingerprints)) { // only the last change of each flow matters
             flows.prefetch(fingerprints, i);
-            Change change = changes.get(i);
+            Change change = all[i];
             boolean isOwn = hasOwnFlows && owners.isOwn(change.flow());
             if (!change.open()) {
                 if (isOwn) {
@@ -261,15 +267,15 @@ final class ReplicatedFlows {
             } else {
                 flows.put(fingerprints[i]);
                 FlowRecord flow = aged(change.flow(), delayMillis, isOwn);
-                open.add(flow);
+                open[openCount++] = flow;
                 if (isOwn) {
                     conflicts.add(flow);
                 }
             }
         }
         close(closed, now);
-        if (!open.isEmpty()) {
-            put(open, conflicts, now);
+        if (openCount > 0) {
+            put(Arrays.asList(Arrays.copyOf(open, openCount)), conflicts, now);
         }
     }
 

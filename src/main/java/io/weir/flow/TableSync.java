@@ -7,6 +7,7 @@ import java.util.List;
 final class TableSync implements AutoCloseable {
 
     private static final long STALL_TIMEOUT_NANOS = 5_000_000_000L;
+    private static final int USUAL_BATCH_SIZE = 4096;
 
     private final OwnFlows.Scan walk;
     private final OwnFlowIndex index;
@@ -32,14 +33,11 @@ final class TableSync implements AutoCloseable {
             return true;
         }
         lastBatchAt = now;
-        List<FlowRecord> batch = new ArrayList<>();
+        List<FlowRecord> batch = new ArrayList<>(USUAL_BATCH_SIZE);
         boolean hasMore = walk.next(batch::add);
-        long[] fingerprints = index.putScanned(batch);
-        for (OutgoingStream peer : peers) {
-            for (int i = 0; i < fingerprints.length; i++) {
-                peer.onScanned(batch.get(i), fingerprints[i], now);
-            }
-        }
+        FlowRecord[] flows = batch.toArray(new FlowRecord[0]); // the C1 compiler cannot inline the methods of List
+        long[] fingerprints = index.putScanned(flows);
+        peers.forEach(peer -> peer.onScanned(flows, fingerprints, now));
         if (!hasMore) {
             index.endScan();
             peers.forEach(peer -> peer.endScan(now));
@@ -52,7 +50,12 @@ final class TableSync implements AutoCloseable {
     }
 
     boolean canStep() {
-        return peers.stream().allMatch(peer -> !peer.isSyncing() || peer.hasCapacity());
+        for (OutgoingStream peer : peers) {
+            if (peer.isSyncing() && !peer.hasCapacity()) {
+                return false;
+            }
+        }
+        return true;
     }
 
     @Override

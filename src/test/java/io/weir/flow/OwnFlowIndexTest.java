@@ -29,7 +29,7 @@ class OwnFlowIndexTest {
 
     @Test
     void a_peer_gets_the_checksum_of_only_those_flows_that_its_version_supports() {
-        index.putScanned(List.of(plain(1), Flows.spliced(2, 77), direct(3)));
+        index.putScanned(plain(1), Flows.spliced(2, 77), direct(3));
 
         assertView(FlowKind.PLAIN, 2, plain(1));
         assertView(FlowKind.TRANSLATED, 1, plain(1), Flows.spliced(2, 77));
@@ -41,7 +41,7 @@ class OwnFlowIndexTest {
         List.of(plain(1), plain(2), direct(3), direct(4)).forEach(flow -> index.update(true, flow));
 
         index.beginScan(4);
-        index.putScanned(List.of(direct(1), direct(3)));
+        index.putScanned(direct(1), direct(3));
         index.update(true, Flows.spliced(5, 77));
         index.endScan();
 

@@ -10,6 +10,7 @@ import io.weir.dataplane.abi.Tunnel;
 import io.weir.dataplane.maps.BpfMaps;
 import io.weir.dataplane.maps.SourceTable;
 import io.weir.flow.FlowRecord;
+import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import java.util.HashMap;
@@ -40,8 +41,12 @@ public final class FlowCommandCodec {
 
     public static void writeEndpoints(byte[] command, Flow.Peer client, Flow.Peer vip, Flow.Peer target, int protocol) {
         writeKey(command, client, vip, protocol);
-        writeAddress(command, FlowOrder.TARGET, target.address());
-        FlowOrder.TARGET_PORT.setShort(command, target.port());
+        writeTarget(command, target.address(), target.port());
+    }
+
+    private static void writeTarget(byte[] command, IpAddress address, int port) {
+        writeAddress(command, FlowOrder.TARGET, address);
+        FlowOrder.TARGET_PORT.setShort(command, port);
     }
 
     static void writeKey(byte[] command, Flow.Peer client, Flow.Peer vip, int protocol) {
@@ -63,9 +68,9 @@ public final class FlowCommandCodec {
     }
 
     void write(byte[] command, int operation, int owner, FlowRecord flow, SourceTable sources) {
-        Flow.Peer target = new Flow.Peer(flow.target().address(), flow.target().port());
-        writeEndpoints(
-                command, flow.client(), flow.vip(), target, flow.protocol().number());
+        Endpoint target = flow.target();
+        writeKey(command, flow.client(), flow.vip(), flow.protocol().number());
+        writeTarget(command, target.address(), target.port());
         FlowOrder.AGE.setU32(command, toJiffies(flow.ageMillis()));
         FlowOrder.IDLE.setU32(command, toJiffies(flow.idleMillis()));
         FlowOrder.OWNER.setByte(command, owner);
@@ -96,16 +101,23 @@ public final class FlowCommandCodec {
         return proxyNumber(flow.proxy()) == UNKNOWN_PROXY;
     }
 
-    private int proxyNumber(String proxy) {
+    /** Reads the current proxy numbers. Call this before each batch of calls to {@link #write}. */
+    void refreshProxyNumbers() {
         Map<Integer, String> latest = proxyNames.get();
         if (latest != cachedNames) {
             cachedNames = latest;
             proxyNumbers = new HashMap<>();
             latest.forEach((number, name) -> proxyNumbers.put(name, number));
-        } else if (proxy.equals(lastProxy)) {
-            lastProxy = proxy; // a frame's flows share this instance, so the next equals() returns at once
-            return lastProxyNumber;
+            lookUp(lastProxy);
         }
+    }
+
+    @SuppressWarnings("ReferenceEquality") // the flows of a frame share their proxy's name
+    private int proxyNumber(String proxy) {
+        return proxy == lastProxy ? lastProxyNumber : lookUp(proxy);
+    }
+
+    private int lookUp(String proxy) {
         lastProxy = proxy;
         lastProxyNumber = proxyNumbers.getOrDefault(proxy, UNKNOWN_PROXY);
         return lastProxyNumber;

@@ -11,7 +11,6 @@ import io.weir.model.Flow;
 import io.weir.stats.Cursor;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -50,7 +49,7 @@ public final class FlowCommands implements AutoCloseable {
 
     <T> void runAll(List<T> items, BiConsumer<T, byte[]> encoder, ObjIntConsumer<T> results) {
         Batch<T> batch = batch(encoder, results);
-        items.forEach(batch::add);
+        batch.addAll(items);
         batch.run();
     }
 
@@ -81,7 +80,7 @@ public final class FlowCommands implements AutoCloseable {
                         visitor.accept(record);
                     }
                 });
-        keys.forEach(batch::add);
+        batch.addAll(keys);
         batch.run();
     }
 
@@ -110,7 +109,11 @@ public final class FlowCommands implements AutoCloseable {
     public final class Batch<T> {
         private final BiConsumer<T, byte[]> encoder;
         private final ResponseHandler<T> responses;
-        private final List<T> items = new ArrayList<>();
+
+        /** An array, because the C1 compiler cannot inline the methods of List. */
+        private final Object[] items = new Object[commands.entries()];
+
+        private int count;
         private byte[] buffer = new byte[0];
 
         private Batch(BiConsumer<T, byte[]> encoder, ResponseHandler<T> responses) {
@@ -119,18 +122,25 @@ public final class FlowCommands implements AutoCloseable {
         }
 
         public void add(T item) {
-            items.add(item);
-            if (items.size() == commands.entries()) {
+            items[count++] = item;
+            if (count == items.length) {
                 run();
             }
         }
 
+        @SuppressWarnings("unchecked") // the array holds only the list's elements
+        private void addAll(List<T> more) {
+            for (Object item : more.toArray()) {
+                add((T) item);
+            }
+        }
+
+        @SuppressWarnings("unchecked") // add() stores only items of type T
         public void run() {
-            if (items.isEmpty()) {
+            if (count == 0) {
                 return;
             }
             int stride = commands.stride();
-            int count = items.size();
             if (buffer.length < count * stride) {
                 buffer = new byte[count * stride];
             }
@@ -138,14 +148,14 @@ public final class FlowCommands implements AutoCloseable {
             byte[] command = new byte[stride];
             for (int i = 0; i < count; i++) {
                 System.arraycopy(zeros, 0, command, 0, stride); // Arrays.fill is slow without the C2 JIT
-                encoder.accept(items.get(i), command);
+                encoder.accept((T) items[i], command);
                 System.arraycopy(command, 0, buffer, i * stride, stride);
             }
             FlowCommands.this.run(buffer, count);
             for (int i = 0; i < count; i++) {
-                responses.accept(items.get(i), buffer, i * stride);
+                responses.accept((T) items[i], buffer, i * stride);
             }
-            items.clear();
+            count = 0;
         }
     }
 

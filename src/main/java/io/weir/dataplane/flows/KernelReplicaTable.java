@@ -116,9 +116,9 @@ public final class KernelReplicaTable implements Replicas {
         return new Result(stored[0], kept, refused, unknown);
     }
 
-    /** Whether any flow uses source NAT. Avoids streams: this is a hot path, and Weir runs without the C2 JIT. */
+    /** Whether any flow uses source NAT. Avoids streams and iterators, which are slow without the C2 JIT. */
     private static boolean hasSourceNat(List<FlowRecord> flows) {
-        for (FlowRecord flow : flows) {
+        for (FlowRecord flow : flows.toArray(new FlowRecord[0])) {
             if (flow.source().isPresent()) {
                 return true;
             }
@@ -132,6 +132,7 @@ public final class KernelReplicaTable implements Replicas {
     }
 
     private BiConsumer<FlowRecord, byte[]> writer(int operation, int owner) {
+        codec.refreshProxyNumbers();
         return (flow, command) -> codec.write(command, operation, owner, flow, sources);
     }
 
@@ -142,8 +143,9 @@ public final class KernelReplicaTable implements Replicas {
         if (owner.isEmpty() || newOwner.isEmpty()) {
             return; // the flows cannot be reassigned without both owner IDs; the next full sync will repair this
         }
+        BiConsumer<FlowRecord, byte[]> writer = writer(FlowCommandAbi.ORDER_TURN, owner.get());
         commands.runAll(flows, (flow, command) -> {
-            codec.write(command, FlowCommandAbi.ORDER_TURN, owner.get(), flow, sources);
+            writer.accept(flow, command);
             FlowCommandAbi.FlowOrder.HEIR.set(command, newOwner.get());
         });
     }
