@@ -44,7 +44,7 @@ static __always_inline bool has_cached_hop(union hop_words *to_client, const str
 		return false;
 	/*
 	 * A request gets here in FLOW_SYN_RECEIVED only with an inserted PROXY header, which the slow path would drop.
-	 * accept_header_carrier() has just found its hop fresh, so use that hop even if it has expired since.
+	 * accept_packet_for_header() has just found its hop fresh, so use that hop even if it has expired since.
 	 */
 	return likely(target_hop_is_fresh(counters, settings, now)) || state_of(found->word) == FLOW_SYN_RECEIVED;
 }

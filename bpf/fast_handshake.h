@@ -22,10 +22,10 @@ struct unlocked_read {
 
 /*
  * Starts a lock-free read of the flow with this id. Returns false if the flow has changed since the caller looked it
- * up, or if its handshake needs the slow path; see mode_has_plain_handshake() for "answered". For speed, call
+ * up, or if its handshake needs the slow path; see mode_has_plain_handshake() for "expected_progress". For speed, call
  * bucket_prefetch_header() early.
  */
-static __always_inline bool begin_read(struct unlocked_read *read, __u32 id, __u64 word, __u8 answered,
+static __always_inline bool begin_read(struct unlocked_read *read, __u32 id, __u64 word, __u8 expected_progress,
 				       const struct settings *settings)
 {
 	struct flow_bucket *bucket = read->bucket = bucket_of(id);
@@ -36,7 +36,7 @@ static __always_inline bool begin_read(struct unlocked_read *read, __u32 id, __u
 	read->flow = load_after(read->inserts, &bucket->flows[way_of(id)]);
 	read->word = flow_word(read->flow);
 	read->flow = load_after(read->word, read->flow);
-	return read->word == word && mode_has_plain_handshake(read->flow, answered) &&
+	return read->word == word && mode_has_plain_handshake(read->flow, expected_progress) &&
 	       !has_timed_out(read->flow, settings, jiffies());
 }
 

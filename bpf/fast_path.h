@@ -7,8 +7,9 @@
  * 2. For the target's first reply and the ACK of a handshake, fast_handshake.h updates the flow's state.
  * 3. fast_forward.h rewrites and sends the packet.
  *
- * Any step can give up, and leave the rest of the work to the slow path. This is safe even if the
- * fast path has already updated the flow: to the slow path, the packet just looks like a retransmission.
+ * As long as the packet is unchanged, any step can give up, and leave the rest of the work to the slow path. This is
+ * safe even if the fast path has already updated the flow: to the slow path, the packet just looks like a
+ * retransmission.
  *
  * In step 2, fast_proxy_header.h adds a PROXY header to the client's packets until the target acknowledges it. If the
  * fast path gives up on such a handshake, the packet goes straight to TC, because the slow path would only repeat the
@@ -121,7 +122,7 @@ static __always_inline int forward_request(hook_context *context, struct packet 
 			if (!is_for_xdp(context, packet, frame, may_be_partial, settings))
 				return XDP_PASS;
 			if (mode_header_is_pending(found.flow)) {
-				if (!accept_header_carrier(context, found.id, found.word, packet->family))
+				if (!accept_packet_for_header(context, found.id, found.word, packet->family))
 					return XDP_PASS;
 				frame = header_insert(context, packet->family) ? frame_of(context, packet->family) :
 										 NULL;

@@ -14,13 +14,13 @@
  * Records that the header is about to be sent. Returns false if the flow has changed since begin_read(), or if another
  * CPU has sent the first header meanwhile.
  */
-static __always_inline bool note_header(const struct unlocked_read *read, __u32 id, __u8 answered)
+static __always_inline bool note_header(const struct unlocked_read *read, __u32 id, __u8 expected_progress)
 {
 	const __u32 now = jiffies();
 	bool is_noted;
 
 	bpf_spin_lock(&read->bucket->lock);
-	is_noted = is_unchanged(read) && read->flow->answered == answered;
+	is_noted = is_unchanged(read) && read->flow->answered == expected_progress;
 	if (is_noted) {
 		read->flow->answered = ANSWERED_HEADER;
 		read->flow->created = now;
@@ -48,16 +48,16 @@ static __always_inline bool can_add_header(const struct unlocked_read *read, hoo
  * Checks that the PROXY header can be added to this packet, applies the limits, and records the header as sent. The
  * caller must then insert it. Returns false, and leaves the flow unchanged, if the packet needs TC.
  */
-__noinline bool accept_header_carrier(hook_context *context, __u32 id, __u64 word, __u32 family)
+__noinline bool accept_packet_for_header(hook_context *context, __u32 id, __u64 word, __u32 family)
 {
 	const struct settings *settings = settings_find();
 	const struct flow *flow = flow_at(id);
-	const __u8 answered = flow ? READ_ONCE(flow->answered) & ANSWERED_HEADER : 0;
+	const __u8 sent_header = flow ? READ_ONCE(flow->answered) & ANSWERED_HEADER : 0;
 	const struct target_counters *counters;
 	struct unlocked_read read;
 
 	if (strips_vlan_tags(context->ingress_ifindex) || state_of(word) != FLOW_SYN_RECEIVED ||
-	    !begin_read(&read, id, word, answered, settings) || !(read.flow->mode & MODE_PROXY_V2))
+	    !begin_read(&read, id, word, sent_header, settings) || !(read.flow->mode & MODE_PROXY_V2))
 		return false;
 	counters = counters_of(read.flow->target);
 	if (!counters || !target_hop_is_fresh(counters, settings, jiffies()) ||
@@ -66,9 +66,9 @@ __noinline bool accept_header_carrier(hook_context *context, __u32 id, __u64 wor
 	    !is_sole_record(&read, id))
 		return false;
 	/* The limits apply once for each connection, before its first header. */
-	if (!answered && (is_target_full(read.flow->target, settings) || !is_within_handshake_rate(id, settings)))
+	if (!sent_header && (is_target_full(read.flow->target, settings) || !is_within_handshake_rate(id, settings)))
 		return false;
-	return note_header(&read, id, answered);
+	return note_header(&read, id, sent_header);
 }
 
 #endif

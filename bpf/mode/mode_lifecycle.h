@@ -14,12 +14,12 @@
 
 /*
  * Whether the fast path can handle this handshake. Anything unusual, such as a refused SYN, needs the slow path.
- * "answered" is the value of flow.answered that the caller expects in NAT and full NAT.
+ * "expected_progress" is the value of flow.answered that the caller expects in NAT and full NAT.
  */
-static __always_inline bool mode_has_plain_handshake(const struct flow *flow, __u8 answered)
+static __always_inline bool mode_has_plain_handshake(const struct flow *flow, __u8 expected_progress)
 {
 	return !(flow->mode & (MODE_CROSS_FAMILY | MODE_PROXY_V1 | MODE_SPLICED)) &&
-	       flow->answered == (is_dsr(flow) ? ANSWERED_UNPROVEN : answered);
+	       flow->answered == (is_dsr(flow) ? ANSWERED_UNPROVEN : expected_progress);
 }
 
 /* Whether a listener uses only plain NAT, without SNI routing, hairpin or the PROXY protocol. */
