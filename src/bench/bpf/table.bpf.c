@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
-/* Benchmarks flow table lookups against a plain BPF hash map. */
+/* Fills Weir's flow table for the benchmarks, and sets the flows' timestamps. */
 /* Most functions of hook/hook.h are declared but not defined here, which is harmless because nothing calls them. */
 #pragma clang diagnostic ignored "-Wundefined-internal"
 #include <stdbool.h>
@@ -18,39 +18,15 @@ static __always_inline __u32 hook_length(hook_context *context)
 	return context->len;
 }
 
-struct pair_key {
-	__be32 source;
-	__be32 destination;
-	__be16 source_port;
-	__be16 destination_port;
-	__u32 protocol;
-};
-
-struct pair_entry {
-	__u64 words[8];
-};
-
-/* The hash map of prototype.bpf.c. This program reuses that map, so the size declared here has no effect. */
-struct {
-	__uint(type, BPF_MAP_TYPE_LRU_HASH);
-	__uint(max_entries, 1);
-	__type(key, struct pair_key);
-	__type(value, struct pair_entry);
-} nat_entries SEC(".maps");
-
 struct walk {
 	struct flow_entry first; /* flow 0, the template for all other flows */
-	struct flow_entry entry; /* the flow that is being added or looked up */
+	struct flow_entry entry; /* the flow that is being added */
 	struct hop hop; /* the next hop to the clients */
-	__u64 random;
-	__u64 sum; /* collects the results, so that the compiler cannot optimise the lookups away */
 	__u64 missed;
-	__u32 mask;
 	__u32 client;
 	__u32 hz;
 	__u32 next;    /* the next flow to add */
 	__u32 targets; /* the number of targets, which are assigned to the flows in turn */
-	__u32 pad;
 };
 
 struct {
@@ -61,8 +37,8 @@ struct {
 	__type(value, struct walk);
 } walks SEC(".maps");
 
-/* Each run adds or looks up this many flows, which amortizes the fixed cost of a run. */
-#define LOOKUPS 64
+/* Each run adds this many flows, which amortizes the fixed cost of a run. */
+#define FLOWS_PER_RUN 64
 
 static __always_inline struct walk *walk_find(void)
 {
@@ -139,119 +115,10 @@ int add_flows(struct xdp_md *context)
 	if (!walk)
 		return XDP_ABORTED;
 	begin(walk);
-	for (int i = 0; i < LOOKUPS; i++)
+	for (int i = 0; i < FLOWS_PER_RUN; i++)
 		if (!add())
 			walk->missed++;
 	return XDP_PASS;
-}
-
-/* Looks up a random flow with flow_find_fast(). lookup_once(false) only builds the key, as a baseline. */
-__noinline int lookup_once(bool do_lookup)
-{
-	const struct settings *settings = settings_find();
-	struct walk *walk = walk_find();
-	struct flow_bucket *bucket;
-	struct flow_entry *entry;
-	struct found_flow found;
-	struct short_key key;
-	struct flow_home home;
-
-	if (!walk)
-		return 0;
-	entry = &walk->entry;
-	select_flow(walk, random_next(&walk->random) & walk->mask);
-	home = flow_home(settings, 0, entry->flow.family, entry->addresses.client, entry->flow.client_port,
-			 entry->flow.protocol);
-	key.client = flow_word(&entry->flow);
-	key.end = word_at(&entry->flow, offsetof(struct flow, vip));
-	if (!do_lookup) {
-		walk->sum += home.bucket + home.tag + home.way + key.client;
-		return 0;
-	}
-	bucket = bucket_find(home.bucket);
-	if (bucket && flow_find_fast(&found, bucket, &home, &key, DIRECTION_FORWARD, entry->flow.family))
-		walk->sum += found.flow->target;
-	else if (flow_find_by_tag(home.bucket, home.tag, key.client, key.end, DIRECTION_FORWARD) == NO_FLOW)
-		walk->missed++;
-	return 0;
-}
-
-static __always_inline int run_lookups(bool do_lookup)
-{
-	struct walk *walk = walk_find();
-
-	if (!walk)
-		return XDP_ABORTED;
-	begin(walk);
-	for (int i = 0; i < LOOKUPS; i++)
-		lookup_once(do_lookup);
-	return XDP_PASS;
-}
-
-SEC("xdp.frags")
-int make_keys(struct xdp_md *context)
-{
-	(void)context;
-	return run_lookups(false);
-}
-
-SEC("xdp.frags")
-int look_up(struct xdp_md *context)
-{
-	(void)context;
-	return run_lookups(true);
-}
-
-__noinline int pair_lookup_once(bool do_lookup)
-{
-	const struct pair_entry *found;
-	struct walk *walk = walk_find();
-	struct pair_key key;
-
-	if (!walk)
-		return 0;
-	select_flow(walk, random_next(&walk->random) & walk->mask);
-	key = (struct pair_key){ .source = walk->entry.addresses.client[0],
-				 .destination = walk->entry.addresses.vip[0],
-				 .source_port = walk->entry.flow.client_port,
-				 .destination_port = walk->entry.flow.vip_port,
-				 .protocol = walk->entry.flow.protocol };
-	if (!do_lookup) {
-		walk->sum += key.source + key.source_port;
-		return 0;
-	}
-	found = bpf_map_lookup_elem(&nat_entries, &key);
-	if (found)
-		walk->sum += found->words[0];
-	else
-		walk->missed++;
-	return 0;
-}
-
-static __always_inline int run_pair_lookups(bool do_lookup)
-{
-	struct walk *walk = walk_find();
-
-	if (!walk)
-		return XDP_ABORTED;
-	begin(walk);
-	for (int i = 0; i < LOOKUPS; i++)
-		pair_lookup_once(do_lookup);
-	return XDP_PASS;
-}
-
-SEC("xdp.frags")
-int make_pair_keys(struct xdp_md *context)
-{
-	(void)context;
-	return run_pair_lookups(false);
-}
-
-SEC("xdp.frags")
-int look_up_pairs(struct xdp_md *context)
-{
-	(void)context;
-	return run_pair_lookups(true);
 }
 
 struct aging {

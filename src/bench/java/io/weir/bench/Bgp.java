@@ -79,29 +79,19 @@ final class Bgp implements Part {
                 cluster.awaitRoutes(Arrays.copyOf(places, nodes));
                 rows.accept(measureReplication(cluster, client, nodes));
             }
-            for (int connections :
-                    // Also measure with only 200 connections, for comparison. Under high load the test client itself
-                    // can stall, which looks like a pause in Weir.
-                    List.of(200, CONNECTIONS)) {
-                client.hold(connections);
-                cluster.awaitSync(places);
-                Row baseline =
-                        measurePause("nothing happens, %,d connections".formatted(connections), client, () -> {});
-                rows.accept(baseline);
-                Row standby = measurePause(
-                        "weir standby, %,d connections".formatted(connections),
-                        client,
-                        () -> cluster.weir(Place.ONE, "standby"));
-                rows.accept(standby.withGoal(
-                        Goal.atMost("added pause", standby.median("weir") - baseline.median("weir"), 20)));
-                cluster.weir(Place.ONE, "standby", "--off");
-                cluster.awaitRoutes(places);
-            }
+            client.hold(CONNECTIONS);
+            cluster.awaitSync(places);
+            String load = ", %,d connections".formatted(CONNECTIONS);
+            Row baseline = measurePause("nothing happens" + load, client, () -> {});
+            rows.accept(baseline);
+            Row standby = measurePause("weir standby" + load, client, () -> cluster.weir(Place.ONE, "standby"));
+            rows.accept(standby.withGoal(
+                    Goal.atMost("standby / nothing happens", standby.median("weir") / baseline.median("weir"), 1.3)));
+            cluster.weir(Place.ONE, "standby", "--off");
+            cluster.awaitRoutes(places);
             cluster.awaitSync(places);
             Row nodeFailure = measurePause(
-                    "a node dies, %,d connections".formatted(CONNECTIONS),
-                    client,
-                    () -> cluster.rack().disconnect(Place.TWO));
+                    "a node dies" + load, client, () -> cluster.rack().disconnect(Place.TWO));
             rows.accept(nodeFailure.withGoal(Goal.atMost("pause", nodeFailure.median("weir"), 700)));
         }
     }

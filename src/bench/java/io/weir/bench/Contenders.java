@@ -1,7 +1,6 @@
 package io.weir.bench;
 
 import io.weir.stats.Reason;
-import java.util.Optional;
 
 /**
  * Sets up the three programs that the benchmark compares: Weir for IPv4, Weir for IPv6, and the "prototype", a minimal
@@ -51,9 +50,9 @@ final class Contenders implements AutoCloseable {
         prototype.age();
     }
 
-    /** Returns the flow table benchmark for IPv4 or IPv6. */
+    /** Returns Weir's flow table for IPv4 or IPv6. */
     FlowTable table(Addresses addresses) {
-        return new FlowTable((addresses.v4() ? v4 : v6)::map, Optional.of(prototype.entries()));
+        return new FlowTable((addresses.v4() ? v4 : v6)::map);
     }
 
     /**

@@ -5,7 +5,6 @@ import io.weir.model.Plural;
 import io.weir.stats.Reason;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -50,8 +49,8 @@ final class CrossFamily implements Part {
         Addresses servers = clients.v4() ? Addresses.V6 : Addresses.V4;
         try (WeirTables same = new WeirTables(CONNECTIONS, wire);
                 WeirTables cross = new WeirTables(CONNECTIONS, wire);
-                FlowTable sameFlows = new FlowTable(same::map, Optional.empty());
-                FlowTable crossFlows = new FlowTable(cross::map, Optional.empty())) {
+                FlowTable sameFlows = new FlowTable(same::map);
+                FlowTable crossFlows = new FlowTable(cross::map)) {
             driver.install(SAME_PROGRAM, same.xdp());
             driver.install(CROSS_PROGRAM, cross.xdp());
             same.installTranslatedFlows(clients, CONNECTIONS, driver.jiffies());

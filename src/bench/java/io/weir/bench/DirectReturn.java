@@ -5,7 +5,6 @@ import io.weir.model.Plural;
 import io.weir.stats.Reason;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Compares layer-2 direct server return ({@code :mode :dsr}) with NAT ({@code :mode :nat}). */
@@ -42,8 +41,8 @@ final class DirectReturn implements Part {
             Driver driver, WeirTables.Topology wire, Addresses addresses, Effort effort, Consumer<Row> rows) {
         try (WeirTables nat = new WeirTables(CONNECTIONS, wire);
                 WeirTables direct = new WeirTables(CONNECTIONS, wire);
-                FlowTable natFlows = new FlowTable(nat::map, Optional.empty());
-                FlowTable directFlows = new FlowTable(direct::map, Optional.empty())) {
+                FlowTable natFlows = new FlowTable(nat::map);
+                FlowTable directFlows = new FlowTable(direct::map)) {
             driver.install(NAT_PROGRAM, nat.xdp());
             driver.install(DIRECT_PROGRAM, direct.xdp());
             nat.installFlows(addresses, CONNECTIONS, driver.jiffies());

@@ -14,31 +14,14 @@ import java.lang.foreign.ValueLayout;
 import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Fills and benchmarks Weir's flow table, using the helper BPF programs in table.bpf.c. */
+/** Fills Weir's flow table, using the helper BPF programs in table.bpf.c. */
 final class FlowTable implements AutoCloseable {
 
-    /** The number of flows added or looked up per run of a BPF program. It must match table.bpf.c. */
+    /** The number of flows added per run of a BPF program. It must match table.bpf.c. */
     private static final int FLOWS_PER_RUN = 64;
-
-    /** The table to measure: Weir's flow table (RECORD) or a plain hash map (PAIR). */
-    enum Kind {
-        RECORD("make_keys", "look_up"),
-        PAIR("make_pair_keys", "look_up_pairs");
-
-        /** A BPF program that only builds keys. Subtracting its run time leaves the cost of the lookups. */
-        private final String keysOnlyProgram;
-
-        private final String lookupProgram;
-
-        Kind(String keysOnlyProgram, String lookupProgram) {
-            this.keysOnlyProgram = keysOnlyProgram;
-            this.lookupProgram = lookupProgram;
-        }
-    }
 
     private final BenchObject object;
     private final MappedArray walks;
@@ -49,10 +32,9 @@ final class FlowTable implements AutoCloseable {
      * Loads the benchmark programs in table.bpf.c, which operate on existing BPF maps.
      *
      * @param maps looks up one of Weir's maps by name
-     * @param baselineTable the baseline NAT program's flow table, for comparison; empty to measure only Weir
      */
-    FlowTable(Function<String, BpfMap> maps, Optional<BpfMap> baselineTable) {
-        this(BenchObject.read("table"), maps, baselineTable);
+    FlowTable(Function<String, BpfMap> maps) {
+        this(BenchObject.read("table"), maps);
     }
 
     /**
@@ -62,32 +44,20 @@ final class FlowTable implements AutoCloseable {
      * since then.
      */
     FlowTable(Checkout checkout, Function<String, BpfMap> maps) throws IOException {
-        this(Files.readAllBytes(checkout.root().resolve("target/bench-bpf/table.bpf.o")), maps, Optional.empty());
+        this(Files.readAllBytes(checkout.root().resolve("target/bench-bpf/table.bpf.o")), maps);
     }
 
-    private FlowTable(byte[] elf, Function<String, BpfMap> maps, Optional<BpfMap> baselineTable) {
+    private FlowTable(byte[] elf, Function<String, BpfMap> maps) {
         Map<String, BpfMap> shared = new HashMap<>();
         for (Btf.MapDeclaration map : Btf.ofObject(elf).maps()) {
-            if (map.name().equals("nat_entries")) {
-                baselineTable.ifPresent(entries -> shared.put(map.name(), entries));
-            } else if (!map.name().equals("walks")) {
+            // These maps are not Weir's. Only older checkouts have "nat_entries".
+            if (!map.name().equals("walks") && !map.name().equals("nat_entries")) {
                 shared.put(map.name(), maps.apply(map.name()));
             }
         }
-        object = BenchObject.load(
-                "table",
-                elf,
-                Map.of(),
-                shared,
-                "add_flows",
-                "age_flows",
-                "make_keys",
-                "look_up",
-                "make_pair_keys",
-                "look_up_pairs");
+        object = BenchObject.load("table", elf, Map.of(), shared, "add_flows", "age_flows");
         walks = object.map("walks").map();
         walk = object.struct("walk", walks.value(0));
-        walk.set("random", 88172645463325252L);
         try (MappedArray settings = maps.apply(MapShape.SETTINGS).map()) {
             walk.set("hz", settings.readInt(0, NodeAbi.Settings.HZ.offset()));
         }
@@ -150,12 +120,8 @@ final class FlowTable implements AutoCloseable {
         walk.set("missed", 0);
         int runs = Math.ceilDiv(count, FLOWS_PER_RUN);
         TestRun.packet(new byte[Frame.BYTES]).repeat(runs).run(object.program("add_flows"));
-        requireNoMisses("flows could not be inserted");
-    }
-
-    private void requireNoMisses(String message) {
         if (walk.get("missed") != 0) {
-            throw new IllegalStateException(walk.get("missed") + " " + message);
+            throw new IllegalStateException(walk.get("missed") + " flows could not be inserted");
         }
     }
 
@@ -166,25 +132,6 @@ final class FlowTable implements AutoCloseable {
     void age(Addresses addressPlan) {
         writeTemplate(addressPlan, WeirTables.TCP);
         TestRun.packet(new byte[Frame.BYTES]).run(object.program("age_flows"));
-    }
-
-    /**
-     * Returns the nanoseconds per lookup of a random flow. If {@code withLookup} is false, it builds each key but
-     * skips the lookup, which measures the overhead.
-     */
-    double measureLookup(Kind kind, Addresses addressPlan, int flows, int lookups, boolean withLookup) {
-        writeTemplate(addressPlan, WeirTables.TCP);
-        walk.set("mask", flows - 1);
-        walk.set("missed", 0);
-        int runs = Math.max(1, lookups / FLOWS_PER_RUN);
-        double nanos = TestRun.packet(new byte[Frame.BYTES])
-                .repeat(runs)
-                .run(object.program(withLookup ? kind.lookupProgram : kind.keysOnlyProgram))
-                .nanos();
-        if (walk.get("missed") > lookups / 20) {
-            throw new IllegalStateException("more than 5 % of the flow lookups missed");
-        }
-        return nanos / FLOWS_PER_RUN;
     }
 
     @Override

@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -93,8 +92,8 @@ final class FullNat implements Part {
             throws IOException {
         try (WeirTables nat = new WeirTables(CONNECTIONS, wire);
                 WeirTables full = new WeirTables(CONNECTIONS, wire);
-                FlowTable natFlows = new FlowTable(nat::map, Optional.empty());
-                FlowTable fullFlows = new FlowTable(full::map, Optional.empty())) {
+                FlowTable natFlows = new FlowTable(nat::map);
+                FlowTable fullFlows = new FlowTable(full::map)) {
             driver.install(NAT_PROGRAM, nat.xdp());
             driver.install(FULL_PROGRAM, full.xdp());
             driver.installBehindIndexRead(nat.xdp());

@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.DoubleStream;
@@ -83,7 +82,7 @@ final class Memory implements Part {
     private static void addFlows(WeirProcess weir) throws Exception {
         Map<String, BpfMap> maps = new PinnedMaps(weir.pins()).openAll();
         try (Driver driver = new Driver();
-                FlowTable table = new FlowTable(maps::get, Optional.empty())) {
+                FlowTable table = new FlowTable(maps::get)) {
             table.add(Addresses.V4, WeirTables.TCP, FLOWS, 0, TARGETS, driver.jiffies(), _ -> {});
         } finally {
             maps.values().forEach(BpfMap::close);

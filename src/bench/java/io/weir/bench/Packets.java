@@ -72,7 +72,6 @@ final class Packets implements Part {
                 contenders.installFlows();
                 measureEstablished(rows, runner, contenders, v4, v6);
                 memoryLatency(rows);
-                measureLookups(rows, effort, v4, v6);
                 measureSynFlood(rows, runner, CONNECTIONS);
             }
             measureSniAndStats(rows, runner, driver, wire, Addresses.V4);
@@ -246,9 +245,9 @@ final class Packets implements Part {
         try (WeirTables plain = new WeirTables(capacity, wire);
                 WeirTables spliced = new WeirTables(capacity, wire);
                 WeirTables withStats = WeirTables.withStatistics(capacity, wire);
-                FlowTable statsFlows = new FlowTable(withStats::map, Optional.empty());
-                FlowTable plainFlows = new FlowTable(plain::map, Optional.empty());
-                FlowTable splicedFlows = new FlowTable(spliced::map, Optional.empty())) {
+                FlowTable statsFlows = new FlowTable(withStats::map);
+                FlowTable plainFlows = new FlowTable(plain::map);
+                FlowTable splicedFlows = new FlowTable(spliced::map)) {
             driver.install(plainProgram, plain.xdp());
             driver.install(splicedProgram, spliced.xdp());
             driver.install(statsProgram, withStats.xdp());
@@ -298,27 +297,6 @@ final class Packets implements Part {
             Samples nanos = new Samples(MemoryLatency.bpfArrayReadNanos(tableBytes, flows));
             rows.accept(Row.of("one memory read among " + flows + " records", "ns", Map.of("BPF array", nanos)));
         }
-    }
-
-    private void measureLookups(Consumer<Row> rows, Effort effort, FlowTable v4, FlowTable v6) {
-        for (int flows : List.of(1 << 10, 1 << 14, 1 << 17, 1 << 20)) {
-            Map<String, Samples> values = new LinkedHashMap<>();
-            values.put("two entries, v4", lookupNanos(effort, v4, FlowTable.Kind.PAIR, Addresses.V4, flows));
-            values.put("weir v4", lookupNanos(effort, v4, FlowTable.Kind.RECORD, Addresses.V4, flows));
-            values.put("weir v6", lookupNanos(effort, v6, FlowTable.Kind.RECORD, Addresses.V6, flows));
-            rows.accept(Row.of("a lookup among " + flows + " flows", "ns", values));
-        }
-    }
-
-    private static Samples lookupNanos(
-            Effort effort, FlowTable table, FlowTable.Kind kind, Addresses addresses, int flows) {
-        double[] nanos = new double[effort.rounds()];
-        for (int round = 0; round < nanos.length; round++) {
-            table.measureLookup(kind, addresses, flows, Math.min(flows, 100_000), true);
-            nanos[round] = table.measureLookup(kind, addresses, flows, 100_000, true)
-                    - table.measureLookup(kind, addresses, flows, 100_000, false);
-        }
-        return new Samples(nanos);
     }
 
     /** Measures a SYN flood. This must run last, because the flood evicts the baseline program's established flows. */

@@ -54,7 +54,7 @@ final class Prototype implements AutoCloseable {
     }
 
     /** Returns the NAT table, which has two entries per flow. */
-    BpfMap entries() {
+    private BpfMap entries() {
         return object.map("nat_entries");
     }
 

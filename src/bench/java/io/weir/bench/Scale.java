@@ -145,7 +145,7 @@ final class Scale implements Part {
         int clientIfindex = Router.ifindex(Router.CLIENT_SIDE);
         Map<String, BpfMap> maps = new PinnedMaps(large.pins()).openAll();
         try (BpfProgram program = large.xdp(Router.CLIENT_SIDE);
-                FlowTable table = new FlowTable(maps::get, Optional.empty())) {
+                FlowTable table = new FlowTable(maps::get)) {
             driver.install(SMALL_PROGRAM, small.xdp());
             driver.install(LARGE_PROGRAM, program);
             small.installFlows(Addresses.V4, CONNECTIONS, driver.jiffies());

@@ -112,7 +112,7 @@ final class WeirTables implements AutoCloseable {
 
     /** Touches every page of the flow table, to avoid page faults during the measurement. */
     private void prefaultFlowTable() {
-        try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
+        try (FlowTable table = new FlowTable(this::map)) {
             table.age(Addresses.V4);
         }
     }
@@ -146,7 +146,7 @@ final class WeirTables implements AutoCloseable {
 
     /** @param splice the sequence number offset and window scaling of SNI-routed flows; empty for plain flows */
     void installFlows(Addresses addresses, int count, long jiffies, Optional<Flow.Splice> splice) {
-        try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
+        try (FlowTable table = new FlowTable(this::map)) {
             writeHop(table.clientHop());
             table.add(addresses, protocol, count, addresses.v4() ? 0 : 1, 0, jiffies, flow -> {
                 splice.ifPresent(spliceState -> {
@@ -167,7 +167,7 @@ final class WeirTables implements AutoCloseable {
     void installTranslatedFlows(Addresses clients, Addresses servers, int count, long jiffies) {
         addSources(servers, Math.ceilDiv(count, 1 << Addresses.PORT_BITS));
         int mode = FlowAbi.MODE_FULL_NAT | (clients.v4() == servers.v4() ? 0 : FlowAbi.MODE_CROSS_FAMILY);
-        try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
+        try (FlowTable table = new FlowTable(this::map)) {
             writeHop(table.clientHop());
             table.add(
                     new Addresses(clients.family(), clients.client(), clients.vip(), servers.target()),
@@ -194,7 +194,7 @@ final class WeirTables implements AutoCloseable {
 
     /** Adds established flows that use layer-2 direct server return. */
     void installDirectFlows(Addresses addresses, int count, long jiffies) {
-        try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
+        try (FlowTable table = new FlowTable(this::map)) {
             table.add(addresses, protocol, count, addresses.v4() ? 0 : 1, 0, jiffies, flow -> {
                 FlowAbi.Flow.MODE.set(flow, FlowAbi.MODE_DSR);
                 FlowAbi.Flow.SOURCE.set(flow, FlowAbi.SOURCE_VIP);
