@@ -225,6 +225,24 @@ static __always_inline bool yields_to_own_server(hook_context *context, struct s
 	return true;
 }
 
+/* Updates a flow for a client's packet that belongs to the flow's own connection, and not to a newer one. */
+static __always_inline enum step track_client_packet(hook_context *context, struct scratch *scratch, struct flow *flow,
+						     const struct settings *settings)
+{
+	const struct packet *packet = &scratch->packet;
+
+	if (mode_confirmed_needs_probe(context, &scratch->packet, flow))
+		return STEP_GUARD_PROBE;
+	/* A SYN or RST may be forged, so it must not reactivate a flow that has passed its idle timeout. */
+	if (!(packet->tcp_flags & (TCP_SYN | TCP_RST)))
+		wake_if_silent(scratch, flow);
+	if (packet->tcp_flags & (TCP_FIN | TCP_RST))
+		track_close(context, scratch, flow, DIRECTION_FORWARD, settings);
+	else if (!(packet->tcp_flags & TCP_SYN))
+		track_data(scratch, flow, settings);
+	return STEP_TRANSLATE;
+}
+
 __noinline enum step track_confirmed_request(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -249,16 +267,7 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 		return STEP_DEFER;
 	if (is_syn(packet))
 		return track_syn(scratch, flow);
-	if (mode_confirmed_needs_probe(context, &scratch->packet, flow))
-		return STEP_GUARD_PROBE;
-	/* A SYN or RST may be forged, so it must not reactivate a flow that has passed its idle timeout. */
-	if (!(packet->tcp_flags & (TCP_SYN | TCP_RST)))
-		wake_if_silent(scratch, flow);
-	if (packet->tcp_flags & (TCP_FIN | TCP_RST))
-		track_close(context, scratch, flow, DIRECTION_FORWARD, settings);
-	else if (!(packet->tcp_flags & TCP_SYN))
-		track_data(scratch, flow, settings);
-	return STEP_TRANSLATE;
+	return track_client_packet(context, scratch, flow, settings);
 }
 
 /*

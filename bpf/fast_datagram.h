@@ -160,8 +160,8 @@ __noinline int forward_datagram(hook_context *context, __u32 family)
 	if (!scratch || has_rate_limits(settings) || strips_vlan_tags(context->ingress_ifindex))
 		return FAST_FLOW;
 	packet = &scratch->packet;
-	if (family == FAMILY_V4 ? !read_opening_packet(context, packet, FAMILY_V4, DIRECTION_FORWARD) :
-				  !read_opening_packet(context, packet, FAMILY_V6, DIRECTION_FORWARD))
+	if (family == FAMILY_V4 ? !read_state_changing_packet(context, packet, FAMILY_V4, DIRECTION_FORWARD) :
+				  !read_state_changing_packet(context, packet, FAMILY_V6, DIRECTION_FORWARD))
 		return FAST_FLOW;
 	service = listener_find(packet);
 	if (!service || !(service->flags & SERVICE_PER_DATAGRAM) || !mode_allows_fast_path(service))

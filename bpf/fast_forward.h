@@ -102,7 +102,7 @@ static __always_inline void count_forwarded(struct packet *packet, const void *f
 {
 	reread(packet, frame);
 	count_traffic(counters, flow_proxy(found->flow), found->flow->target, direction, packet->bytes);
-	if (unlikely(settings->flags & SETTINGS_TOTALS) && state_of(found->word) == FLOW_ESTABLISHED) {
+	if (unlikely(settings->flags & SETTINGS_TOTALS) && is_in(CONFIRMED, state_of(found->word))) {
 		reread(packet, frame);
 		totals_count(found->id, found->flow, direction, packet->bytes);
 	}

@@ -95,7 +95,7 @@ static __always_inline const void *read_matching_packet(const struct unlocked_re
 							struct packet *packet, enum family family,
 							enum direction direction)
 {
-	const void *frame = read_opening_packet(context, packet, family, direction);
+	const void *frame = read_state_changing_packet(context, packet, family, direction);
 	struct found_flow found;
 
 	if (!frame)

@@ -11,11 +11,11 @@
 #include "proxy/xdp.h"
 
 /*
- * Reads the headers of a packet that opens a flow or continues its handshake, and returns the frame. Returns NULL if
- * the packet needs the slow path. "family" must be a constant.
+ * Reads the headers of a packet that opens a flow or changes its state, and returns the frame. Returns NULL if the
+ * packet needs the slow path. "family" must be a constant.
  */
-static __always_inline const void *read_opening_packet(hook_context *context, struct packet *packet, enum family family,
-						       enum direction direction)
+static __always_inline const void *read_state_changing_packet(hook_context *context, struct packet *packet,
+							      enum family family, enum direction direction)
 {
 	const void *frame = frame_of(context, family);
 
@@ -60,7 +60,7 @@ static __always_inline bool fits_with_tunnel(const struct packet *packet, const 
 static __always_inline bool read_first_packet(hook_context *context, struct scratch *scratch, enum family family,
 					      const struct settings *settings)
 {
-	const void *frame = read_opening_packet(context, &scratch->packet, family, DIRECTION_FORWARD);
+	const void *frame = read_state_changing_packet(context, &scratch->packet, family, DIRECTION_FORWARD);
 	struct packet packet = { .family = family };
 
 	if (!frame)

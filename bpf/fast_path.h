@@ -5,6 +5,7 @@
  *
  * 1. fast_lookup.h finds the packet's flow. For a first packet, fast_new_flow.h creates the flow instead.
  * 2. For the target's first reply and the ACK of a handshake, fast_handshake.h updates the flow's state.
+ *    For a FIN and the packets after it, fast_close.h does.
  * 3. fast_forward.h rewrites and sends the packet.
  *
  * As long as the packet is unchanged, any step can give up, and leave the rest of the work to the slow path. This is
@@ -23,6 +24,7 @@
 #ifndef WEIR_FAST_PATH_H
 #define WEIR_FAST_PATH_H
 
+#include "fast_close.h"
 #include "fast_datagram.h"
 #include "fast_proxy_header.h"
 
@@ -111,9 +113,10 @@ static __always_inline int forward_request(hook_context *context, struct packet 
 			return SLOW_PATH;
 		packet->tcp_flags = 0;
 	}
-	if (likely(!(packet->tcp_flags & TCP_SYN_FIN_RST)) &&
+	if (likely(!(packet->tcp_flags & (TCP_SYN | TCP_RST))) &&
 	    likely(find_by_client(&found, packet, frame, DIRECTION_FORWARD, settings))) {
-		if (unlikely(!is_established_without_flags(found.word))) {
+		reread(packet, frame);
+		if (unlikely(packet->tcp_flags & TCP_FIN) || unlikely(!is_established_without_flags(found.word))) {
 			const struct flow_bucket *bucket = bucket_of(found.id);
 
 			/* accept_final_ack() needs the bucket's header, so let it load during the checks below. */
@@ -121,15 +124,18 @@ static __always_inline int forward_request(hook_context *context, struct packet 
 				bucket_prefetch_header(bucket);
 			if (!is_for_xdp(context, packet, frame, may_be_partial, settings))
 				return XDP_PASS;
-			if (mode_header_is_pending(found.flow)) {
+			reread(packet, frame);
+			if (!is_in(IN_HANDSHAKE, state_of(found.word)) || packet->tcp_flags & TCP_FIN) {
+				if (!accept_close(context, &found, packet->family, DIRECTION_FORWARD))
+					return SLOW_PATH;
+			} else if (mode_header_is_pending(found.flow)) {
 				if (!accept_packet_for_header(context, found.id, found.word, packet->family))
 					return XDP_PASS;
 				frame = header_insert(context, packet->family) ? frame_of(context, packet->family) :
 										 NULL;
 				if (!frame)
 					return FAST_REWRITE_FAILED;
-			} else if (is_in(IN_HANDSHAKE, state_of(found.word)) &&
-				   accept_final_ack(context, found.id, found.word, packet->family, DIRECTION_FORWARD)) {
+			} else if (accept_final_ack(context, found.id, found.word, packet->family, DIRECTION_FORWARD)) {
 				found.word = word_after_handshake(found.word);
 			} else {
 				return SLOW_PATH;
@@ -151,14 +157,14 @@ static __always_inline int forward_request(hook_context *context, struct packet 
 }
 
 /*
- * Finds the flow of a target's packet. Returns false for a FIN or an RST, which the slow path must handle. Set
+ * Finds the flow of a target's packet. Returns false for an RST, which the slow path must handle. Set
  * "may_be_full_nat" if the packet could be addressed to one of Weir's NAT source addresses.
  */
 static __always_inline bool find_reply(struct found_flow *found, hook_context *context, struct packet *packet,
 				       const void *frame, bool may_be_full_nat, const struct settings *settings)
 {
 	reread(packet, frame);
-	if (unlikely(packet->tcp_flags & TCP_SYN_FIN_RST) &&
+	if (unlikely(packet->tcp_flags & (TCP_SYN | TCP_RST)) &&
 	    (packet->tcp_flags & (TCP_SYN_FIN_RST | TCP_ACK)) != (TCP_SYN | TCP_ACK))
 		return false;
 	return (may_be_full_nat && likely(find_by_port(found, context, packet, frame, settings))) ||
@@ -176,14 +182,15 @@ static __always_inline int forward_reply(hook_context *context, struct packet *p
 	if (!is_for_xdp(context, packet, frame, may_be_partial, settings))
 		return XDP_PASS;
 	reread(packet, frame);
-	if (unlikely(packet->tcp_flags & TCP_SYN) || unlikely(!is_established_without_flags(found.word))) {
+	if (unlikely(packet->tcp_flags & (TCP_SYN | TCP_FIN)) || unlikely(!is_established_without_flags(found.word))) {
 		const bool is_first_reply = packet->tcp_flags & TCP_SYN || state_of(found.word) == FLOW_UDP_NEW;
 
 		if (is_first_reply) {
 			if (!accept_first_reply(context, found.id, found.word, packet->family))
 				return mode_header_is_pending(found.flow) ? XDP_PASS : SLOW_PATH;
-		} else if (!mode_header_is_pending(found.flow)) {
-			return SLOW_PATH;
+		} else if (packet->tcp_flags & TCP_FIN || !mode_header_is_pending(found.flow)) {
+			if (!accept_close(context, &found, packet->family, DIRECTION_REPLY))
+				return SLOW_PATH;
 		} else if (accept_final_ack(context, found.id, found.word, packet->family, DIRECTION_REPLY)) {
 			found.word = word_after_handshake(found.word);
 		} else {

@@ -21,11 +21,11 @@ import java.util.List;
 final class ClosingRows {
 
     /** Flow flags, with the values of enum flow_flag in the BPF code. */
-    private static final int FIN_CLIENT = 1;
+    static final int FIN_CLIENT = 1;
 
-    private static final int FIN_TARGET = 2;
+    static final int FIN_TARGET = 2;
     private static final int RESET = 4;
-    private static final int CLOSED_BY_TARGET = 16;
+    static final int CLOSED_BY_TARGET = 16;
 
     private ClosingRows() {}
 
@@ -316,11 +316,11 @@ final class ClosingRows {
     }
 
     /** Builds the target's ACK of the client's FIN. The + 5 covers the SYN, three bytes of data and the FIN. */
-    private static Packet ackOfClientFin(PacketScript script, int flags) {
+    static Packet ackOfClientFin(PacketScript script, int flags) {
         return script.tcp(TARGET, CLIENT, flags, PacketScript.TARGET_ISN + 1, PacketScript.CLIENT_ISN + 5);
     }
 
-    private static void openAndClose(PacketScript script) {
+    static void openAndClose(PacketScript script) {
         script.handshake();
         script.sendRequest(script.tcp(CLIENT, VIP, FIN | ACK));
         script.sendReply(ackOfClientFin(script, FIN | ACK));

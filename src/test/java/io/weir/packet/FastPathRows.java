@@ -310,7 +310,7 @@ final class FastPathRows {
     }
 
     /** Makes several invalid copies of a valid packet. XDP must pass each copy to the kernel unchanged. */
-    private static void assertInvalidCopiesPass(PacketScript script, Side side, Packet valid) {
+    static void assertInvalidCopiesPass(PacketScript script, Side side, Packet valid) {
         NextHopCache.share(script.path());
         byte[] truncated = Arrays.copyOf(valid.frame(), valid.frame().length - 1);
         byte[] expired = valid.withTtl(1).frame();
@@ -335,7 +335,7 @@ final class FastPathRows {
      * Whether any of the packets takes the slow path. Only the slow path writes {@code scratch->rewrite}, so this
      * method checks whether that field changes.
      */
-    private static boolean usesSlowPath(PacketScript script, Runnable packets) {
+    static boolean usesSlowPath(PacketScript script, Runnable packets) {
         return writesScratchField(script, REWRITE, packets);
     }
 

@@ -24,10 +24,8 @@ import io.weir.packet.Counters.Count;
 import io.weir.packet.ProxyProtocolRows.ProxiedConnection;
 import io.weir.stats.Reason;
 import java.util.Arrays;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Test cases for the PROXY protocol handshake in the XDP fast path, and for the packets that it leaves to TC. */
@@ -43,22 +41,8 @@ final class FastProxyHeaderRows {
                 .filter(row -> row.hooks().contains(Hook.XDP));
         return Stream.of(generalCases, forwarded(), leftToTc(), refused())
                 .flatMap(rows -> rows)
-                .map(FastProxyHeaderRows::withCachedNextHop)
+                .map(Row::withCachedNextHop)
                 .toList();
-    }
-
-    private static Row withCachedNextHop(Row row) {
-        Consumer<PacketScript> test = script -> {
-            script.keepNextHopCached();
-            row.script().accept(script);
-        };
-        return new Row(
-                "with a cached next hop, " + row.description(),
-                row.families(),
-                EnumSet.of(Hook.XDP),
-                row.reasons(),
-                row.capacity(),
-                test);
     }
 
     private static Stream<Row> forwarded() {

@@ -51,6 +51,16 @@ public record Row(
         return new Row(description, EnumSet.of(family), hooks, reasons, capacity, script);
     }
 
+    /** Returns a copy that runs only at XDP, where even its first packet can take the fast path. */
+    Row withCachedNextHop() {
+        Consumer<PacketScript> test = packets -> {
+            packets.keepNextHopCached();
+            script.accept(packets);
+        };
+        return new Row(
+                "with a cached next hop, " + description, families, EnumSet.of(Hook.XDP), reasons, capacity, test);
+    }
+
     /** Returns a copy whose flow tables have room for only one connection. */
     public Row withCapacityOne() {
         return new Row(description, families, hooks, reasons, 1, script);

@@ -15,6 +15,7 @@ final class Rows {
                         FastPathRows.all(),
                         ReplyCacheRows.all(),
                         ClosingRows.all(),
+                        FastCloseRows.all(),
                         FullTableRows.all(),
                         UnavailableTargetRows.all(),
                         MidStreamRows.all(),
