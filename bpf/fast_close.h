@@ -21,9 +21,10 @@ static __always_inline bool is_open_or_closing(__u64 word, enum direction direct
 }
 
 /*
- * Stores the packet, and its flow's id and first word, in the scratch memory. Returns false if the packet needs the slow path.
+ * Stores the packet, and its flow's id and first word, in the scratch memory. Returns false if the packet needs the slow
+ * path. The other scratch fields stay stale, so this function must refuse every packet for which confirmed.h reads them.
  *
- * The next hop is checked here, so that the flow is not updated twice if XDP cannot send the packet.
+ * The next hop is checked here already, so that the slow path rarely has to update the flow a second time.
  */
 __noinline bool prepare_close(hook_context *context, __u32 id, __u64 word, __u32 family, enum direction direction)
 {
@@ -46,7 +47,7 @@ __noinline bool prepare_close(hook_context *context, __u32 id, __u64 word, __u32
 	return reachable_target(&scratch->packet, flow->target, settings);
 }
 
-/* A non-inlined wrapper of track_client_packet(). */
+/* Calls track_client_packet(). This function is global, so that the verifier checks it once for both families. */
 __noinline enum step track_closing_request(hook_context *context, struct scratch *scratch)
 {
 	struct flow *flow = scratch ? flow_at(scratch->id) : NULL;

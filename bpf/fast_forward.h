@@ -95,7 +95,7 @@ static __always_inline bool route_packet(struct fast_route *route, union hop_wor
 	return true;
 }
 
-/* Counts a packet for its target and proxy. An established flow's own counters are updated too. */
+/* Counts a packet for its target and proxy. A confirmed flow's own counters are updated too. */
 static __always_inline void count_forwarded(struct packet *packet, const void *frame, const struct found_flow *found,
 					    struct target_counters *counters, enum direction direction,
 					    const struct settings *settings)

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The XDP fast path for new and established flows. It gives the same result as the slow path,
+ * The XDP fast path for new, established and closing flows. It gives the same result as the slow path,
  * balance(). A packet takes three steps:
  *
  * 1. fast_lookup.h finds the packet's flow. For a first packet, fast_new_flow.h creates the flow instead.
  * 2. For the target's first reply and the ACK of a handshake, fast_handshake.h updates the flow's state.
- *    For a FIN and the packets after it, fast_close.h does.
+ *    fast_close.h updates the state for a FIN and the packets after it.
  * 3. fast_forward.h rewrites and sends the packet.
  *
  * As long as the packet is unchanged, any step can give up, and leave the rest of the work to the slow path. This is
