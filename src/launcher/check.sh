@@ -4,9 +4,11 @@
 
 # The options of the JVMs that run tests. The C2 compiler pays off only in the simulations, so it gets only the hottest methods.
 # weir.quickStart lets the tests start Weir with options that trade memory for time (see BuiltProgram). Benchmarks do not use them.
+# java.locale.providers is set as for the program, so that dates and numbers are formatted in the same way.
 TEST_JVM_OPTIONS=(-ea --enable-native-access=ALL-UNNAMED -Xmx1g -Xmn256m -XX:+UseSerialGC -XX:+UseTransparentHugePages -Xlog:pagesize=off
                   -XX:Tier4InvocationThreshold=200000 -XX:Tier4MinInvocationThreshold=20000 -XX:Tier4CompileThreshold=300000
-                  -XX:Tier4BackEdgeThreshold=600000 -Dstdout.encoding=UTF-8 -Dstderr.encoding=UTF-8 -Dweir.quickStart=true)
+                  -XX:Tier4BackEdgeThreshold=600000 -Dstdout.encoding=UTF-8 -Dstderr.encoding=UTF-8 -Dweir.quickStart=true
+                  -Djava.locale.providers=SPI)
 
 run_tests() {
     local arguments=() names=() servers=() excluded=slow quick=0
