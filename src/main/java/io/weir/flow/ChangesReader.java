@@ -15,6 +15,7 @@ import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import io.weir.model.TranslatedSource;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -34,7 +35,11 @@ final class ChangesReader {
         // Arrays, because the C1 compiler cannot inline the methods of List.
         Listener[] listeners = Frames.list(frame, ChangesReader::listener).toArray(new Listener[0]);
         Endpoint[] targets = Frames.list(frame, ChangesReader::target).toArray(new Endpoint[0]);
-        FlowFrame.Change[] changes = new FlowFrame.Change[frame.getChar()];
+        int count = frame.getChar();
+        if (count > frame.remaining()) { // the count is untrusted, so check it before allocating
+            throw new BufferUnderflowException();
+        }
+        FlowFrame.Change[] changes = new FlowFrame.Change[count];
         int neededVersion = FlowFrameWriter.VERSION;
         for (int i = 0; i < changes.length; i++) {
             changes[i] = change(frame, listeners, targets);

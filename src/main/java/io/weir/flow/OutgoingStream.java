@@ -186,7 +186,7 @@ final class OutgoingStream {
     }
 
     void onScanned(FlowRecord[] flows, long[] fingerprints, long now) {
-        boolean wantsAll = state == State.SYNCING;
+        boolean wantsAll = state == State.SYNCING; // the initial sync covers every bucket
         for (int i = 0; i < flows.length && isSyncing(); i++) {
             if (own.includes(flows[i]) && (wantsAll || scannedBuckets.get(FlowFingerprint.bucket(fingerprints[i])))) {
                 add(true, flows[i], now);

@@ -79,10 +79,10 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
     }
 
     /**
-     * Waits until this node has the flows of all connected peers, or until the limit has passed. Returns false at once
-     * if no flows are missing.
+     * Waits until this node has the flows of all connected peers, or until the limit has passed. Returns whether it
+     * had to wait.
      */
-    public synchronized boolean awaitInSync(Duration limit) throws InterruptedException {
+    public synchronized boolean waitIfSyncing(Duration limit) throws InterruptedException {
         if (status.inSync()) {
             return false;
         }

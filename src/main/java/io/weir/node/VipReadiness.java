@@ -100,7 +100,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
     synchronized void start() {
         vipFile.start(scheduler);
         readyFile = Optional.of(
-                new ReadyFile(pinPath, node::status, this::startupBlocker, this::vipBlocker, this::awaitFlowCopy));
+                new ReadyFile(pinPath, node::status, this::startupBlocker, this::vipBlocker, this::waitIfCopyingFlows));
         scheduler.every("bgp", Announcer.INTERVAL, announcer::poll);
         scheduler.loop("address-hook", hook::callIfDue);
         node.outages.poll();
@@ -110,8 +110,8 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         return node.clusterService.flatMap(ClusterService::syncBlocker).or(node.probes::startupBlocker);
     }
 
-    private boolean awaitFlowCopy(Duration limit) throws InterruptedException {
-        return node.clusterService.isPresent() && node.clusterService.get().awaitFlowCopy(limit);
+    private boolean waitIfCopyingFlows(Duration limit) throws InterruptedException {
+        return node.clusterService.isPresent() && node.clusterService.get().waitIfCopyingFlows(limit);
     }
 
     private Optional<String> vipBlocker() {

@@ -101,19 +101,19 @@ class ReplicationThreadTest {
     }
 
     @Test
-    void awaitInSync_waits_for_the_flows_of_a_connected_peer_and_ends_when_they_have_arrived() throws Exception {
+    void waitIfSyncing_waits_for_the_flows_of_a_connected_peer_and_ends_when_they_have_arrived() throws Exception {
         CountDownLatch scanLatch = new CountDownLatch(1);
         ReplicationThread node1 =
                 start(NODE_1, new FakeFlowTable(500, scanLatch), new ModelTables(System::nanoTime, 1, 1));
         ReplicationThread node2 = start(NODE_2, new NoFlows(), peerTables);
-        assertThat(node2.awaitInSync(Duration.ofDays(1))).as("without a peer").isFalse();
+        assertThat(node2.waitIfSyncing(Duration.ofDays(1))).as("without a peer").isFalse();
         link(NODE_1, node1, NODE_2, node2);
         Await.until("the peer's flows are missing", () -> !node2.status().inSync());
-        assertThat(node2.awaitInSync(Duration.ofMillis(1)))
+        assertThat(node2.waitIfSyncing(Duration.ofMillis(1)))
                 .as("after the limit")
                 .isTrue();
 
-        FutureTask<Boolean> waiting = new FutureTask<>(() -> node2.awaitInSync(Duration.ofDays(1)));
+        FutureTask<Boolean> waiting = new FutureTask<>(() -> node2.waitIfSyncing(Duration.ofDays(1)));
         Thread waiter = Thread.ofPlatform().daemon().start(waiting);
         Await.until("the thread waits", () -> waiter.getState() == Thread.State.TIMED_WAITING);
         scanLatch.countDown();

@@ -145,6 +145,7 @@ final class Acceptor implements AutoCloseable {
         }
         try {
             if (session.kind().usesPlatformThreads()) {
+                // Wait for the reader, because handle() closes the channel when this method returns.
                 Interrupts.await(
                         Thread.ofPlatform().daemon().name("weir-link-reader").start(incoming::serve)::join);
             } else {

@@ -44,8 +44,8 @@ public final class ReadyFile implements AutoCloseable {
 
     /** The longest step of the first sync: copying the peers' flows. Frequent polling would slow that step down. */
     public interface FlowCopy {
-        /** Waits until the copy has finished or the limit has passed. Returns false at once if no copy is running. */
-        boolean await(Duration limit) throws InterruptedException;
+        /** Waits until the copy has finished or the limit has passed. Returns whether a copy was running. */
+        boolean waitIfRunning(Duration limit) throws InterruptedException;
     }
 
     /**
@@ -89,7 +89,7 @@ public final class ReadyFile implements AutoCloseable {
     private void sleepAndUpdate() throws InterruptedException {
         if (wasInSync) {
             Thread.sleep(POLL_INTERVAL);
-        } else if (!flowCopy.await(POLL_INTERVAL)) {
+        } else if (!flowCopy.waitIfRunning(POLL_INTERVAL)) {
             Thread.sleep(SYNC_POLL_INTERVAL);
         }
         try {

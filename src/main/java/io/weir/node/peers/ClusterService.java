@@ -271,9 +271,9 @@ public final class ClusterService implements AutoCloseable {
         return initialSync.blocker();
     }
 
-    /** See {@link ReplicationThread#awaitInSync}. */
-    public boolean awaitFlowCopy(Duration limit) throws InterruptedException {
-        return flows.isPresent() && flows.get().awaitInSync(limit);
+    /** See {@link ReplicationThread#waitIfSyncing}. */
+    public boolean waitIfCopyingFlows(Duration limit) throws InterruptedException {
+        return flows.isPresent() && flows.get().waitIfSyncing(limit);
     }
 
     Optional<String> exclusion() {
