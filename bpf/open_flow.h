@@ -160,7 +160,8 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 	 * both flows would look the same, so this flow needs another target.
 	 */
 	taken = movable && assignment_conflicts(scratch, entry->flow.target);
-	if (served && !taken && !(entry->flow.answered & ANSWERED_DIRECT) && !is_retry_due(scratch, settings))
+	if (served && !taken && !(entry->flow.answered & ANSWERED_DIRECT) &&
+	    !is_retry_due(scratch, &entry->flow, settings))
 		return STEP_TRACK_UNCONFIRMED_REQUEST;
 	/*
 	 * Set the drop reason to use if no other target is available. With REASON_NONE, the flow keeps its target.
@@ -316,17 +317,17 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 {
 	const struct settings *settings = settings_find();
 	enum insert_result result;
-	bool is_retry, was_silent;
 	enum reason reason;
-	__u32 retries;
 
 	if (!scratch)
 		return STEP_DEFER;
-	is_retry = is_retry_due(scratch, settings);
-	was_silent = !scratch->entry.flow.answered;
-	retries = retries_after(&scratch->entry.flow);
 	scratch->shadow = scratch->entry;
 	if (assign_other_target(scratch)) {
+		/* Compute these after the search, or the verifier checks its loop for each combination of them. */
+		const struct flow *before = &scratch->shadow.flow;
+		const bool is_retry = is_retry_due(scratch, before, settings), was_silent = !before->answered;
+		const __u32 retries = retries_after(before);
+
 		if (is_retry && was_silent)
 			report_failed_flow(&scratch->shadow, FAILURE_UNANSWERED, REASON_RETRIED);
 		record_remove(&scratch->entry, HALF_OPEN);

@@ -108,6 +108,20 @@ static __always_inline __u32 port_home(const struct settings *settings, const st
 	return (hash >> 32) * settings->port_sets >> 32 << SLOT_BITS | (hash >> 16 & 0xffff) * PORT_SLOTS >> 16;
 }
 
+/*
+ * Returns the position of the first slot in the set that contains "position".
+ *
+ * A mask would tell the verifier that the result's low bits are 0. The verifier would then know which slot a search
+ * has remembered, and check the rest of the search again for each slot. A subtraction hides those bits.
+ */
+static __always_inline __u32 set_start(__u32 position)
+{
+	__u32 slot = position % (1 << SLOT_BITS);
+
+	barrier_var(slot); /* keeps the compiler from turning the subtraction into a mask */
+	return position - slot;
+}
+
 static __always_inline struct port_set *port_set_of(__u32 position)
 {
 	__u32 index = 0;
@@ -184,9 +198,11 @@ static __always_inline __u32 port_guess(const struct settings *settings, const s
 __noinline int port_search(struct port_key *key)
 {
 	const struct settings *settings = settings_find();
-	__u32 first = key ? port_home(settings, key) >> SLOT_BITS << SLOT_BITS : 0;
+	__u32 first = key ? set_start(port_home(settings, key)) : 0;
 	struct port_set *set = port_set_of(first);
-	int reserved = NO_SLOT, vacant = NO_SLOT;
+	/* With a constant for "none", the verifier would check the loop for each combination of found slots. */
+	const __u32 none = first - 1;
+	__u32 reserved = none, vacant = none;
 
 	if (!key || !set)
 		return NO_SLOT;
@@ -205,7 +221,9 @@ __noinline int port_search(struct port_key *key)
 		else if (has_ports(flow, key) && source_word(flow) == key->source)
 			return first + i;
 	}
-	return reserved == NO_SLOT ? vacant : reserved;
+	if (reserved != none)
+		return reserved;
+	return vacant == none ? NO_SLOT : (int)vacant;
 }
 
 #define TIME_WAIT_CLOCK_BITS 11
@@ -250,7 +268,7 @@ __noinline enum slot_use slot_use(__u64 word)
 /* Finds a free slot, starting at "home". Uses a slot in TIME-WAIT only as a last resort. */
 static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 {
-	__u32 first = home >> SLOT_BITS << SLOT_BITS;
+	__u32 first = set_start(home);
 	int in_time_wait = NO_SLOT;
 
 #pragma clang loop unroll(disable)

@@ -53,9 +53,9 @@ static __always_inline bool was_tried(__u32 retries, __u32 target)
  * Whether it is time to try another target for this connection. Weir waits longer if session persistence applies,
  * because the client would lose its session on another target.
  */
-static __always_inline bool is_retry_due(const struct scratch *scratch, const struct settings *settings)
+static __always_inline bool is_retry_due(const struct scratch *scratch, const struct flow *flow,
+					 const struct settings *settings)
 {
-	const struct flow *flow = &scratch->entry.flow;
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
 	/* Whether the SYN timeout is long enough to wait for the client's second retransmission, after 3 s. */

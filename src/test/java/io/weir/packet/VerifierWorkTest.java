@@ -12,17 +12,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A small change can make Linux 7.3 verify a whole program twice, which slows every start by a fifth. See the section
+ * A small change in the BPF programs can multiply the verifier's work, which slows every start. See the section
  * "Verification" of {@code bpf/COST.md}.
  */
 @KernelTest
 class VerifierWorkTest {
 
     /**
-     * On Linux 7.3, one pass takes 37,000 to 43,000 instructions. Older verifiers process far more, and refuse a program
-     * at 1,000,000, so other kernels must leave a quarter of that limit unused.
+     * A verifier that summarizes loops needs 37,000 to 43,000 instructions for one pass. Linux 6.1, 6.12 and 6.18 follow
+     * every iteration, and need up to 285,000.
      */
-    private static final int MAX_INSTRUCTIONS = System.getProperty("os.version").startsWith("7.3.") ? 60_000 : 750_000;
+    private static final int MAX_INSTRUCTIONS = System.getProperty("os.version").startsWith("7.3.") ? 60_000 : 350_000;
 
     private static final String FIELD = "verified_insns:";
 
