@@ -4,14 +4,11 @@ import io.weir.linux.NetworkNamespace;
 import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.Xdp;
 import java.io.IOException;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -24,10 +21,6 @@ final class Api implements Part {
     private static final int REQUESTS_PER_SECOND = 2_000;
     private static final int PROGRAM = 1;
     private static final int XDP_PASS = 2;
-    private static final String HEALTH = "health/p0";
-
-    private static final Pattern RATE = Pattern.compile("Requests/sec: +([0-9.]+)");
-    private static final Pattern ERRORS = Pattern.compile("(Non-2xx|Socket errors)[^\n]*");
 
     @Override
     public String name() {
@@ -36,14 +29,10 @@ final class Api implements Part {
 
     @Override
     public String description() {
-        return "wrk (4 connections) against the admin API on a loopback address; " + PROXIES
-                + " proxies of 10 targets each. The client shares the node's cores. Packet cost: BPF test runs on one core, with the node"
-                + " and constant-rate API clients on the other.";
-    }
-
-    @Override
-    public List<String> requiredCommands() {
-        return List.of("wrk");
+        return "Four clients on a loopback address send " + REQUESTS_PER_SECOND
+                + " requests a second to the admin API; "
+                + PROXIES + " proxies of 10 targets each. Packet cost: BPF test runs on one core, with the node and the"
+                + " clients on the other.";
     }
 
     @Override
@@ -57,17 +46,33 @@ final class Api implements Part {
                     proxies(lane),
                     ":xdp-mode :native :admin-api {:enabled true}")) {
                 double initialMegabytes = weir.residentMegabytes();
-                runWrk(site, lane, STATUS, 2 * effort.loadSeconds()); // a warm-up for the JIT compiler
-                Row status = measure(site, lane, STATUS, effort);
-                rows.accept(
-                        status.withGoal(MemoryLatency.measure().atMost("a request", 1e9 / status.median(WEIR), 3_100)));
-                rows.accept(measure(site, lane, HEALTH, effort));
+                rows.accept(measureRequestCost(site, lane, weir, effort));
                 Row memory = Row.of("resident after that", "MB", WEIR, weir.residentMegabytes());
                 rows.accept(memory.withGoal(Goal.atMost("resident MB", memory.median(WEIR), 200))
                         .withNote("before the first request " + Numbers.format(initialMegabytes) + " MB"));
                 NetworkNamespace.run(site.path(lane.role()), () -> measurePacketCost(site, lane, weir, effort, rows));
             }
         }
+    }
+
+    /** Measures the node's CPU time per request. The highest request rate would only show the API's own rate limit. */
+    private static Row measureRequestCost(Site site, Site.Lane lane, WeirProcess weir, Effort effort)
+            throws InterruptedException {
+        Duration round = Duration.ofSeconds(effort.loadSeconds());
+        double[] micros = new double[effort.trafficRounds()];
+        try (AdminApiLoad load = new AdminApiLoad(site.path(lane.role()), Core.of(0), REQUESTS_PER_SECOND)) {
+            load.requestRepeatedly(Optional.of(STATUS));
+            Thread.sleep(round.multipliedBy(2)); // a warm-up for the JIT compiler
+            for (int i = 0; i < micros.length; i++) {
+                long cpuNanos = weir.cpuNanos();
+                long responses = load.responseCount();
+                Thread.sleep(round);
+                micros[i] = (weir.cpuNanos() - cpuNanos) / 1e3 / (load.responseCount() - responses);
+            }
+            load.requestRepeatedly(Optional.empty()); // throws if a client has failed
+        }
+        Row row = Row.of("CPU of a status request", "µs", WEIR, micros);
+        return row.withGoal(MemoryLatency.measure().atMost("a request", 1e3 * row.median(WEIR), 3_100));
     }
 
     /** Measures whether packet processing slows down while admin API clients read the packet counters. */
@@ -112,28 +117,5 @@ final class Api implements Part {
         return IntStream.rangeClosed(1, 10)
                 .mapToObj(target -> "{:ip \"10.3.%d.%d\" :port 8080 :weight 10}".formatted(proxy, target))
                 .collect(Collectors.joining(" "));
-    }
-
-    private static Row measure(Site site, Site.Lane lane, String path, Effort effort) {
-        List<Double> rates = new ArrayList<>();
-        for (int round = 0; round < effort.trafficRounds(); round++) {
-            rates.add(runWrk(site, lane, path, effort.loadSeconds()));
-        }
-        return Row.of(
-                "GET " + path,
-                "requests a second",
-                WEIR,
-                rates.stream().mapToDouble(Double::doubleValue).toArray());
-    }
-
-    /** Runs wrk against a path of the admin API, and returns the requests per second. */
-    private static double runWrk(Site site, Site.Lane lane, String path, int seconds) {
-        String output = site.shell(lane.role(), "wrk -t1 -c4 -d" + seconds + " http://127.0.0.1:8081/api/v1/" + path);
-        Matcher errors = ERRORS.matcher(output);
-        Matcher rate = RATE.matcher(output);
-        if (errors.find() || !rate.find()) {
-            throw new IllegalStateException("GET " + path + ": " + output);
-        }
-        return Double.parseDouble(rate.group(1));
     }
 }
