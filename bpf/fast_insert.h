@@ -8,6 +8,7 @@
 #define WEIR_FAST_INSERT_H
 
 #include "fast_forward.h"
+#include "flow/port_reservation.h"
 
 enum first_insert {
 	FIRST_INSERTED = 0,

@@ -9,6 +9,7 @@
 #define WEIR_OPEN_FLOW_H
 
 #include "assign_target.h"
+#include "flow/port_reservation.h"
 #include "select/pool.h"
 #include "unconfirmed.h"
 

@@ -19,6 +19,7 @@
 #define WEIR_MODE_SOURCE_PORT_H
 
 #include "flow/confirm.h"
+#include "flow/port_reservation.h"
 #include "flow/syn_challenge.h"
 #include "mode/port_cost.h"
 #include "mode/port_rotation.h"

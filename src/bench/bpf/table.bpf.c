@@ -4,7 +4,7 @@
 #pragma clang diagnostic ignored "-Wundefined-internal"
 #include <stdbool.h>
 #include "flow/capacity.h"
-#include "flow/port_index.h"
+#include "flow/port_reservation.h"
 #include "flow/record.h"
 #include "output/next_hop.h"
 #include "plan.h"
