@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 
 /**
  * Loads the real BPF programs, with private maps, and runs test packets through them. Nothing is attached to an
@@ -245,9 +246,23 @@ public final class DataPath implements AutoCloseable {
         return process(Hook.INGRESS, side, frame, gsoSize);
     }
 
-    /** Turns off simulated checksum offload. Tests that resize packets must do this, or BPF_PROG_TEST_RUN fails. */
+    /**
+     * Turns off simulated checksum offload. Tests that resize packets must do this. {@code bpf_skb_change_tail} discards
+     * skb->csum, but some kernels still verify that sum after BPF_PROG_TEST_RUN, and fail with EBADMSG (errno 74).
+     */
     public void disableChecksumOffload(boolean disabled) {
         runner.disableChecksumOffload(disabled);
+    }
+
+    /** Like {@link #disableChecksumOffload}, but only while the task runs. */
+    <T> T withoutChecksumOffload(Supplier<T> task) {
+        boolean wasDisabled = runner.isOffloadDisabled();
+        runner.disableChecksumOffload(true);
+        try {
+            return task.get();
+        } finally {
+            runner.disableChecksumOffload(wasDisabled);
+        }
     }
 
     /**

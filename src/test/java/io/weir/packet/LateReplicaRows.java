@@ -60,13 +60,13 @@ final class LateReplicaRows {
                             ageMarks(script, 0.6);
                             script.fromClient(data).dropped(FLOW_PENDING);
                             ageMarks(script, 0.6);
-                            script.fromClient(data).replied(CONNECTION_UNKNOWN, SnatConnection.reset(data));
+                            script.fromClientResized(data).replied(CONNECTION_UNKNOWN, SnatConnection.reset(data));
                         })
                         .counting(FLOW_PENDING, CONNECTION_UNKNOWN),
                 Row.of("an unknown connection is reset at once if other connections use all marks", script -> {
                             Packet data = FullNatRows.fullNat(script).request(ACK);
                             joinCluster(script, 0);
-                            script.fromClient(data).replied(CONNECTION_UNKNOWN, SnatConnection.reset(data));
+                            script.fromClientResized(data).replied(CONNECTION_UNKNOWN, SnatConnection.reset(data));
                         })
                         .counting(CONNECTION_UNKNOWN));
     }
@@ -88,7 +88,7 @@ final class LateReplicaRows {
                                     enableReplication(script, 2);
                                     withoutPeers(
                                             script,
-                                            () -> script.fromClient(data)
+                                            () -> script.fromClientResized(data)
                                                     .replied(CONNECTION_UNKNOWN, SnatConnection.reset(data)));
                                 })
                         .counting(CONNECTION_UNKNOWN),
@@ -101,7 +101,8 @@ final class LateReplicaRows {
                                     joinCluster(script, 2);
                                     script.fromClient(data).dropped(FLOW_PENDING);
                                     ageMarks(script, 1);
-                                    script.fromClient(data).replied(CONNECTION_UNKNOWN, SnatConnection.reset(data));
+                                    script.fromClientResized(data)
+                                            .replied(CONNECTION_UNKNOWN, SnatConnection.reset(data));
                                 })
                         .counting(FLOW_PENDING, CONNECTION_UNKNOWN));
     }

@@ -16,6 +16,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
@@ -161,6 +162,16 @@ public final class PacketScript {
     /** Injects a packet on the interface that faces the clients. */
     public Step fromClient(Packet packet) {
         return injectAt(hook.forClients(), Side.CLIENTS, packet.frame());
+    }
+
+    /** Like {@link #fromClient}, for a packet that Weir resizes, or replaces with a reply. */
+    Step fromClientResized(Packet packet) {
+        return resizing(() -> fromClient(packet));
+    }
+
+    /** Injects a packet that Weir resizes. See {@link DataPath#disableChecksumOffload}. */
+    Step resizing(Supplier<Step> injection) {
+        return path.withoutChecksumOffload(injection);
     }
 
     /**

@@ -164,7 +164,7 @@ final class PoolRows {
                             setPool(script, limitOfOne, TARGET);
                             connect(script, 1, TARGET);
                             Packet syn = script.syn(CLIENT, VIP);
-                            script.fromClient(syn)
+                            script.fromClientResized(syn)
                                     .rejected(RejectRows.reset(syn, RST | ACK, 0, PacketScript.CLIENT_ISN + 1 + 3));
                         })
                         .counting(Reason.REJECTED));

@@ -46,6 +46,10 @@ final class ProgramRunner {
         isOffloadDisabled = disabled;
     }
 
+    boolean isOffloadDisabled() {
+        return isOffloadDisabled;
+    }
+
     TestRun.Result run(Hook hook, Side side, byte[] frame, int gsoSize) {
         int ingressIfindex = namespace.index(side);
         int ifindex = hook == Hook.EGRESS ? namespace.index(Side.CLIENTS) : ingressIfindex;

@@ -195,6 +195,8 @@ final class ProxyGuardRows {
     private static void expectGuardProbe(PacketScript script, Packet packet) {
         int sequence = ((Tcp) packet.transport()).sequence();
         Packet probe = new ProxiedConnection(script, EMPTY).request(SYN | ACK, sequence, EMPTY, EMPTY);
-        script.fromClient(packet).withReason(Reason.HEADER_PENDING).sent(script.forwarded(probe.withIdentification(0)));
+        script.fromClientResized(packet)
+                .withReason(Reason.HEADER_PENDING)
+                .sent(script.forwarded(probe.withIdentification(0)));
     }
 }

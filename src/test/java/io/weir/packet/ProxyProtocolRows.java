@@ -95,7 +95,7 @@ final class ProxyProtocolRows {
 
         /** Expects that the client's packet is replaced with the PROXY header. */
         ProxiedConnection expectHeader(int flags, byte[] data) {
-            script.fromClient(request(flags, FIRST_SEQ, TIMESTAMP_OPTION, data))
+            script.fromClientResized(request(flags, FIRST_SEQ, TIMESTAMP_OPTION, data))
                     .sent(script.forwarded(headerSegment()));
             return this;
         }
@@ -111,7 +111,7 @@ final class ProxyProtocolRows {
 
         /** Sends the client's first data, and expects Weir to prepend the PROXY header. */
         ProxiedConnection expectHeaderWith(byte[] data) {
-            script.fromClient(request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, data))
+            script.fromClientResized(request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, data))
                     .sent(script.forwarded(headerSegmentWith(TIMESTAMP_OPTION, data)));
             return this;
         }
@@ -261,7 +261,7 @@ final class ProxyProtocolRows {
                             proxied.sendSynAck();
                             script.fromClient(script.tcp(CLIENT, VIP, ACK, FIRST_SEQ, TARGET_ISN + 2))
                                     .dropped(Reason.HEADER_PENDING);
-                            script.fromClient(forged).sent(script.forwarded(proxied.headerSegment()));
+                            script.fromClientResized(forged).sent(script.forwarded(proxied.headerSegment()));
                             script.fromClient(forged).dropped(Reason.HEADER_PENDING);
                         })
                         .counting(Reason.HEADER_PENDING),
@@ -293,7 +293,8 @@ final class ProxyProtocolRows {
                         .atAllHooks(),
                 Row.of("a listener with the PROXY protocol resets mid-stream connections", script -> {
                             Packet data = ProxiedConnection.v2(script).request(ACK, FIRST_SEQ, EMPTY, DATA);
-                            script.fromClient(data).replied(Reason.CONNECTION_UNKNOWN, SnatConnection.reset(data));
+                            script.fromClientResized(data)
+                                    .replied(Reason.CONNECTION_UNKNOWN, SnatConnection.reset(data));
                         })
                         .counting(Reason.CONNECTION_UNKNOWN));
     }
@@ -305,7 +306,7 @@ final class ProxyProtocolRows {
         proxied.syn(CLIENT_ISN).sent(snat.forwarded(proxied.request(SYN, CLIENT_ISN - length, EMPTY, EMPTY)));
         script.fromTarget(snat.reply(proxied.reply(SYN | ACK, FIRST_SEQ - length)))
                 .sent(snat.returned(proxied.reply(SYN | ACK, FIRST_SEQ)));
-        script.fromClient(proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, EMPTY))
+        script.fromClientResized(proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, EMPTY))
                 .sent(snat.forwarded(proxied.headerSegment()));
         script.fromTarget(snat.reply(proxied.reply(ACK, FIRST_SEQ)))
                 .counting(Count.HANDSHAKES)

@@ -101,7 +101,7 @@ record SnatConnection(PacketScript script, Role client, int clientPort, Role vip
 
     /** Sends a SYN and expects a challenge ACK. Returns the client's response, an RST. */
     Packet expectChallenge() {
-        Step step = script.fromClient(syn());
+        Step step = script.fromClientResized(syn());
         Tcp challenge = new Tcp(vip.port(), clientPort, ACK, 0, step.acknowledgment(), 0, new byte[0], new byte[0]);
         byte[] frame = replyTo(syn(), challenge).frame();
         step.replied(Reason.SYN_CHALLENGED, frame);

@@ -94,6 +94,7 @@ class SourcePortModelTest extends PacketNamespaceTest {
         String context = "";
 
         Simulation(PacketScript script, DataPath path, Random random) {
+            path.disableChecksumOffload(true); // Weir replaces some packets with a challenge or an RST
             this.script = script;
             this.path = path;
             this.random = random;

@@ -69,6 +69,7 @@ class SourcePortRaceTest extends PacketNamespaceTest {
     void concurrent_connections_never_share_a_nat_source_port_and_get_only_their_own_replies(Family family) {
         withDataPath(2 * ROUNDS, path -> {
             PacketScript script = new PacketScript(family, Hook.XDP, path);
+            path.disableChecksumOffload(true); // Weir replaces some packets with a challenge or an RST
             path.install(Setup.defaults().withBuckets(4096), FullNatRows.FULL_NAT.withPorts(PORTS));
             List<CompletableFuture<Long>> established = Stream.of(CLIENT, OTHER_CLIENT)
                     .map(client -> CompletableFuture.supplyAsync(
