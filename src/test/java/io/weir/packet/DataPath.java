@@ -25,7 +25,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
 
 /**
  * Loads the real BPF programs, with private maps, and runs test packets through them. Nothing is attached to an
@@ -252,17 +251,6 @@ public final class DataPath implements AutoCloseable {
      */
     public void disableChecksumOffload(boolean disabled) {
         runner.disableChecksumOffload(disabled);
-    }
-
-    /** Like {@link #disableChecksumOffload}, but only while the task runs. */
-    <T> T withoutChecksumOffload(Supplier<T> task) {
-        boolean wasDisabled = runner.isOffloadDisabled();
-        runner.disableChecksumOffload(true);
-        try {
-            return task.get();
-        } finally {
-            runner.disableChecksumOffload(wasDisabled);
-        }
     }
 
     /**

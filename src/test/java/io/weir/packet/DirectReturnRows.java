@@ -288,7 +288,7 @@ final class DirectReturnRows {
                             Packet large = script.tcp(CLIENT, VIP, ACK)
                                     .with(new Transport.Tcp(
                                             CLIENT.port(), VIP.port(), ACK, CLIENT_ISN + 1, 1, new byte[0], data));
-                            script.resizing(() -> dsr.send(large))
+                            script.injectResized(() -> dsr.send(large))
                                     .counting(LOW_MTU_TARGET, Count.HANDSHAKES)
                                     .confirming(LOW_MTU_TARGET)
                                     .counting(LOW_MTU_TARGET, Count.PACKETS_FORWARD)
@@ -304,7 +304,7 @@ final class DirectReturnRows {
                             dsr.setTarget(LOW_MTU_TARGET);
                             int mtu = 1400 - variant.overheadBytes(script.family());
                             Packet large = script.udp(CLIENT, VIP, mtu + 1 - (script.isV4() ? 28 : 48));
-                            script.resizing(() -> dsr.send(large))
+                            script.injectResized(() -> dsr.send(large))
                                     .counting(LOW_MTU_TARGET, Count.PACKETS_FORWARD)
                                     .counting(LOW_MTU_TARGET, Count.BYTES_FORWARD, large.ipBytes().length)
                                     .replied(

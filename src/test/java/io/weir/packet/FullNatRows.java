@@ -246,7 +246,7 @@ final class FullNatRows {
                             fullNat(script);
                             script.setTargets(LOW_MTU_TARGET);
                             Packet large = script.udp(CLIENT, VIP, 1440);
-                            script.resizing(() -> sendCounted(script, large, LOW_MTU_TARGET))
+                            script.injectResized(() -> sendCounted(script, large, LOW_MTU_TARGET))
                                     .replied(
                                             Reason.TOO_BIG,
                                             icmpErrorFrame(large, script.isV4() ? 3 : 2, script.isV4() ? 4 : 0, 1400));
@@ -255,7 +255,7 @@ final class FullNatRows {
                 Row.of("the sender of a packet whose TTL expires gets an ICMP error from the data path", script -> {
                             fullNat(script);
                             Packet expiring = script.udp(CLIENT, VIP).withTtl(1);
-                            script.resizing(() -> sendCounted(script, expiring, TARGET))
+                            script.injectResized(() -> sendCounted(script, expiring, TARGET))
                                     .replied(
                                             Reason.TTL_EXPIRED, icmpErrorFrame(expiring, script.isV4() ? 11 : 3, 0, 0));
                         })

@@ -166,12 +166,12 @@ public final class PacketScript {
 
     /** Like {@link #fromClient}, for a packet that Weir resizes, or replaces with a reply. */
     Step fromClientResized(Packet packet) {
-        return resizing(() -> fromClient(packet));
+        return injectResized(() -> fromClient(packet));
     }
 
     /** Injects a packet that Weir resizes. See {@link DataPath#disableChecksumOffload}. */
-    Step resizing(Supplier<Step> injection) {
-        return path.withoutChecksumOffload(injection);
+    Step injectResized(Supplier<Step> injection) {
+        return ProgramRunner.withoutChecksumOffload(injection);
     }
 
     /**

@@ -8,6 +8,7 @@ import io.weir.linux.KernelException;
 import io.weir.linux.bpf.TestRun;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
+import java.util.function.Supplier;
 
 /** Runs single BPF programs with BPF_PROG_TEST_RUN, and sets and reads the packet's context (struct __sk_buff). */
 final class ProgramRunner {
@@ -28,6 +29,8 @@ final class ProgramRunner {
      */
     static final int MIN_OUTPUT_BYTES = 1600;
 
+    private static final ScopedValue<Boolean> WITHOUT_OFFLOAD = ScopedValue.newInstance();
+
     private final PacketNamespace namespace;
     private final BpfObjects objects;
     private final boolean hasChecksumComplete;
@@ -46,17 +49,18 @@ final class ProgramRunner {
         isOffloadDisabled = disabled;
     }
 
-    boolean isOffloadDisabled() {
-        return isOffloadDisabled;
+    /** Like {@link DataPath#disableChecksumOffload}, but only for the packets that this task sends. */
+    static <T> T withoutChecksumOffload(Supplier<T> task) {
+        return ScopedValue.where(WITHOUT_OFFLOAD, true).call(task::get);
     }
 
     TestRun.Result run(Hook hook, Side side, byte[] frame, int gsoSize) {
         int ingressIfindex = namespace.index(side);
         int ifindex = hook == Hook.EGRESS ? namespace.index(Side.CLIENTS) : ingressIfindex;
+        boolean offloads = hasChecksumComplete && !isOffloadDisabled && !WITHOUT_OFFLOAD.isBound();
         TestRun run = hook == Hook.XDP
                 ? TestRun.xdp(frame, ingressIfindex)
-                : TestRun.skb(frame, ifindex, ingressIfindex)
-                        .withFlags(hasChecksumComplete && !isOffloadDisabled ? CHECKSUM_COMPLETE : 0);
+                : TestRun.skb(frame, ifindex, ingressIfindex).withFlags(offloads ? CHECKSUM_COMPLETE : 0);
         if (gsoSize > 0) {
             MemorySegment context = MemorySegment.ofArray(run.context());
             context.set(JAVA_INT.withByteAlignment(1), SKB_GSO_SIZE, gsoSize);

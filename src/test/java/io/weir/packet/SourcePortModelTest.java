@@ -94,7 +94,6 @@ class SourcePortModelTest extends PacketNamespaceTest {
         String context = "";
 
         Simulation(PacketScript script, DataPath path, Random random) {
-            path.disableChecksumOffload(true); // Weir replaces some packets with a challenge or an RST
             this.script = script;
             this.path = path;
             this.random = random;
@@ -154,6 +153,13 @@ class SourcePortModelTest extends PacketNamespaceTest {
             return path.process(random.nextBoolean() ? Hook.XDP : Hook.INGRESS, side, packet.frame(), 0);
         }
 
+        /** @param mayGetReply whether Weir may resize the packet into a challenge or an RST */
+        DataPath.Result fromClient(Packet packet, boolean mayGetReply) {
+            return mayGetReply
+                    ? ProgramRunner.withoutChecksumOffload(() -> runPacket(Side.CLIENTS, packet))
+                    : runPacket(Side.CLIENTS, packet);
+        }
+
         void expect(DataPath.Result result, byte[] frame) {
             assertThat(result.verdict())
                     .as(() -> context + ": " + Dissector.describe(frame) + " with " + portOwners)
@@ -165,7 +171,7 @@ class SourcePortModelTest extends PacketNamespaceTest {
         }
 
         void open(Client client) {
-            DataPath.Result result = runPacket(Side.CLIENTS, packets(client, 0).syn());
+            DataPath.Result result = fromClient(packets(client, 0).syn(), portOwners.size() == PORTS);
             Set<Stage> evictable = EnumSet.of(Stage.SYN_SENT, Stage.ACCEPTED, Stage.CLOSED);
             if (portOwners.size() == PORTS
                     && portOwners.values().stream().noneMatch(owner -> evictable.contains(owner.stage))) {
@@ -195,7 +201,7 @@ class SourcePortModelTest extends PacketNamespaceTest {
         void request(Client client, Optional<Connection> existing) {
             SnatConnection packets =
                     packets(client, existing.map(connection -> connection.port).orElse(0));
-            DataPath.Result result = runPacket(Side.CLIENTS, packets.request(ACK));
+            DataPath.Result result = fromClient(packets.request(ACK), existing.isEmpty());
             if (existing.filter(connection -> connection.stage == Stage.SYN_SENT)
                     .isPresent()) {
                 assertThat(result.verdict()).as(context).isEqualTo(Hook.Verdict.DROPPED);

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -69,7 +70,6 @@ class SourcePortRaceTest extends PacketNamespaceTest {
     void concurrent_connections_never_share_a_nat_source_port_and_get_only_their_own_replies(Family family) {
         withDataPath(2 * ROUNDS, path -> {
             PacketScript script = new PacketScript(family, Hook.XDP, path);
-            path.disableChecksumOffload(true); // Weir replaces some packets with a challenge or an RST
             path.install(Setup.defaults().withBuckets(4096), FullNatRows.FULL_NAT.withPorts(PORTS));
             List<CompletableFuture<Long>> established = Stream.of(CLIENT, OTHER_CLIENT)
                     .map(client -> CompletableFuture.supplyAsync(
@@ -144,7 +144,9 @@ class SourcePortRaceTest extends PacketNamespaceTest {
     }
 
     private static Optional<byte[]> runPacket(SnatConnection connection, Side side, byte[] frame) {
-        DataPath.Result result = connection.script().path().process(Hook.XDP, side, frame, 0);
+        Supplier<DataPath.Result> run = () -> connection.script().path().process(Hook.XDP, side, frame, 0);
+        // In a race, Weir may resize any packet of a client into a challenge or an RST.
+        DataPath.Result result = side == Side.CLIENTS ? ProgramRunner.withoutChecksumOffload(run) : run.get();
         return Optional.of(result.frame()).filter(_ -> result.verdict() == Hook.Verdict.SENT);
     }
 }

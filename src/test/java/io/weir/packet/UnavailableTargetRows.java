@@ -186,7 +186,7 @@ final class UnavailableTargetRows {
                 Row.of("a loopback client with a remote target in NAT is refused at once", script -> {
                             script.configure(setup -> setup.withholding(false, LOOPBACK_TARGET));
                             Packet syn = script.syn(LOOPBACK_TARGET, VIP);
-                            script.resizing(() -> script.inject(Side.LOOPBACK, syn))
+                            script.injectResized(() -> script.inject(Side.LOOPBACK, syn))
                                     .rejected(RejectRows.reset(syn, RST | ACK, 0, PacketScript.CLIENT_ISN + 1 + 3));
                         })
                         .counting(Reason.REJECTED),
