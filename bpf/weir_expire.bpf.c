@@ -303,6 +303,33 @@ static __always_inline __u64 pause(const struct settings *settings)
 	return pause < MIN_PAUSE_NS ? MIN_PAUSE_NS : pause > MAX_PAUSE_NS ? MAX_PAUSE_NS : pause;
 }
 
+/* This function and the next are global, so that the verifier checks their branches once and not for each bucket. */
+__noinline int probe_at_cursor(void)
+{
+	struct expiry *expiry = expiry_find();
+
+	if (!expiry)
+		return 0;
+	bucket_probe(expiry->cursor, expiry->unmarked > 0);
+	if (expiry->unmarked > 0)
+		__sync_fetch_and_add(&expiry->unmarked, -1);
+	return 0;
+}
+
+/* Moves on to the next bucket. After the last bucket, publishes the round's count of half-open flows. */
+__noinline int advance_cursor(void)
+{
+	struct expiry *expiry = expiry_find();
+
+	if (!expiry || ++expiry->cursor < settings_find()->buckets)
+		return 0;
+	expiry->cursor = 0;
+	expiry->half_open = expiry->counting;
+	expiry->counting = 0;
+	expiry->rounds++;
+	return 0;
+}
+
 static int expire_slice(void *map, __u32 *key, struct expiry *expiry)
 {
 	const struct settings *settings = settings_find();
@@ -313,16 +340,9 @@ static int expire_slice(void *map, __u32 *key, struct expiry *expiry)
 	expiry->jiffies = now;
 	expiry->slices++;
 	for (__u32 i = 0; i < SLICE && i < settings->buckets && !is_expiry_paused(settings, now); i++) {
-		bucket_probe(expiry->cursor, expiry->unmarked > 0);
-		if (expiry->unmarked > 0)
-			__sync_fetch_and_add(&expiry->unmarked, -1);
-		bucket_examine(expiry->cursor++);
-		if (expiry->cursor >= settings->buckets) {
-			expiry->cursor = 0;
-			expiry->half_open = expiry->counting;
-			expiry->counting = 0;
-			expiry->rounds++;
-		}
+		probe_at_cursor();
+		bucket_examine(expiry->cursor);
+		advance_cursor();
 	}
 	bpf_timer_start(&expiry->timer, pause(settings), 0);
 	return 0;

@@ -58,10 +58,11 @@ static __always_inline void lru_rescale(struct flow_bucket *bucket)
 	bucket->lru_clock -= LRU_MAX / 2;
 #pragma clang loop unroll(disable)
 	for (int way = 0; way < FLOW_WAYS; way++) {
-		__u16 stamp = bucket->lru_stamp[way] & ~LRU_GUEST, guest = bucket->lru_stamp[way] & LRU_GUEST;
+		const __u32 stored = bucket->lru_stamp[way], stamp = stored & ~LRU_GUEST;
 
-		if (stamp && bucket->lru_stamp[way] != LRU_NEVER)
-			bucket->lru_stamp[way] = guest | (stamp > LRU_MAX / 2 ? stamp - LRU_MAX / 2 : 1);
+		/* Lower the stamp by LRU_MAX / 2, but not below 1. A free slot (0) and LRU_NEVER keep their values. */
+		if (stamp - 1 < LRU_MAX)
+			bucket->lru_stamp[way] = stored - branchless_min(stamp - 1, LRU_MAX / 2);
 	}
 }
 

@@ -103,6 +103,32 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 	return slot_reserve(set, position, before, key->source_port, reservations);
 }
 
+static __always_inline bool is_vacant_slot(union slot_word read)
+{
+	/* Test for TIME-WAIT first, because slot_use() must load the slot's flow from memory. */
+	return !read.word || (!is_in_time_wait(read.slot, settings_find()) && slot_use(read.word) == SLOT_VACANT);
+}
+
+/*
+ * Reserves the first vacant slot after "home" in its set; see slot_reserve(). This function is global, so that the
+ * verifier checks its loop only once.
+ */
+__noinline int port_reserve_next_vacant(__u32 home, __u32 port, __u32 reservations)
+{
+	struct port_set *set = port_set_of(home);
+	const __u32 first = set_start(home);
+
+#pragma clang loop unroll(disable)
+	for (__u32 i = 1; set && i < PORT_SLOTS; i++) {
+		const __u32 position = first + (home - first + i) % PORT_SLOTS;
+		const union slot_word before = slot_read(set, position);
+
+		if (is_vacant_slot(before))
+			return slot_reserve(set, position, before, port, reservations);
+	}
+	return NO_SLOT;
+}
+
 /*
  * The fast path for reserving a NAT source port. Returns the position of the port's slot in the port index, or NO_SLOT
  * if the caller must fall back to port_reserve().
@@ -127,16 +153,10 @@ static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home,
 	if (found >= 0x200)
 		return NO_SLOT;
 	position = found ? home >> SLOT_BITS << SLOT_BITS | (found & 0xff) : home;
-#pragma clang loop unroll(disable)
-	for (int tries = found ? 1 : PORT_SLOTS; tries; tries--) {
-		before = slot_read(set, position);
-		/* Test for TIME-WAIT first, because slot_use() must load the slot's flow from memory. */
-		if (!before.word ||
-		    (!is_in_time_wait(before.slot, settings_find()) && slot_use(before.word) == SLOT_VACANT))
-			return slot_reserve(set, position, before, port, reservations);
-		position += position % (1 << SLOT_BITS) == PORT_SLOTS - 1 ? 1 - PORT_SLOTS : 1;
-	}
-	return NO_SLOT;
+	before = slot_read(set, position);
+	if (is_vacant_slot(before))
+		return slot_reserve(set, position, before, port, reservations);
+	return found ? NO_SLOT : port_reserve_next_vacant(home, port, reservations);
 }
 
 /* Stores a flow's id in the slot that was reserved for it. If id is NO_FLOW, releases the slot instead. */

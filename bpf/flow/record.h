@@ -210,26 +210,29 @@ static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
 
 /*
  * Evicts a flow from a bucket. "way" is the flow's index in the bucket. Returns the flow's target index ORed with
- * VICTIM_* flags, or 0 if there was no flow.
+ * VICTIM_* flags. Without VICTIM_EXISTS, the position was free, and the other bits have no meaning.
  */
 static __always_inline __u32 evict(struct flow_bucket *bucket, __u64 way, const struct settings *settings, __u32 now)
 {
 	__u64 first = pair_of(way);
+	const struct flow *flow;
 	__u32 victim;
 
 	if (bucket->tag[first + 1] != TAG_V6_ADDRESSES)
 		first = way;
-	if (!bucket->tag[first])
-		return 0;
-	victim = or_with_barrier(bucket->flows[first].target | VICTIM_EXISTS,
-				 has_timed_out(&bucket->flows[first], settings, now) ? VICTIM_TIMED_OUT : 0);
-	bucket_free(bucket, first);
+	flow = &bucket->flows[first];
+	/* With branches here, the verifier would check the rest of record_put() once for each kind of victim. */
+	victim = flow->target | one_if_less(0, bucket->tag[first]) * VICTIM_EXISTS |
+		 one_if_less(half_open_timeout(settings, flow), elapsed(flow->seen, now)) * VICTIM_TIMED_OUT;
+	barrier_var(victim);
+	if (READ_ONCE(bucket->tag[first]))
+		bucket_free(bucket, first);
 	return victim;
 }
 
 static __always_inline void count_victim(__u32 victim)
 {
-	if (!victim)
+	if (!(victim & VICTIM_EXISTS))
 		return;
 	count_half_open((__u16)victim, -1);
 	if (!(victim & VICTIM_TIMED_OUT))
@@ -253,12 +256,12 @@ __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 
 	if (!entry || !bucket)
 		return false;
-	v6 = record_family(&entry->flow) == FAMILY_V6;
 	bpf_spin_lock(&bucket->lock);
+	lru_rescale(bucket); /* comes first, or the verifier checks its loop once for each path that leads to it */
+	v6 = record_family(&entry->flow) == FAMILY_V6;
 	is_vacant = bucket->inserts == inserts && is_evictable(bucket, way) &&
 		    (!v6 || is_evictable(bucket, pair_of(way) + 1));
 	if (is_vacant) {
-		lru_rescale(bucket);
 		first = evict(bucket, way, settings, now);
 		if (v6)
 			second = evict(bucket, pair_of(way) + 1, settings, now);

@@ -29,7 +29,8 @@ static __always_inline bool is_sent(const hook_context *context)
 	return context->cb[0] == SENT_MARK_0 && context->cb[1] == SENT_MARK_1;
 }
 
-static __always_inline int drop(enum reason reason)
+/* Not inlined, because each copy of a map lookup makes the verifier adjust the whole program. */
+static __noinline int drop(enum reason reason)
 {
 	count_reason(reason);
 	return TC_ACT_SHOT;

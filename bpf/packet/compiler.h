@@ -124,6 +124,15 @@ static __always_inline __s64 mask_if_less(__s64 one, __s64 other)
 	return mask;
 }
 
+/* Returns 1 if one < other, and 0 otherwise, without a branch. */
+static __always_inline __u32 one_if_less(__u32 one, __u32 other)
+{
+	__u64 difference = (__u64)one - other;
+
+	barrier_var(difference); /* keeps the compiler from turning the shift into a branch */
+	return difference >> 63;
+}
+
 /*
  * Returns the minimum of two numbers below 2^31, without a branch. A branch inside a loop is costly to verify, because
  * the verifier follows both of its paths in each iteration.

@@ -56,13 +56,27 @@ static __always_inline bool exceeds_ip_length(const struct packet *packet, __u32
 	return offset + size > packet->network + packet->bytes && !(packet->flags & PACKET_GSO);
 }
 
-static __always_inline enum reason parse_transport(struct packet *packet, struct cursor cursor)
+/*
+ * Parses the header at the offset packet->transport. This function is global, so that the verifier does not check it
+ * again for each sequence of VLAN tags and extension headers.
+ */
+__noinline enum reason parse_transport(hook_context *context, struct packet *packet)
 {
-	struct tcphdr *tcp = cursor.at;
-	struct udphdr *udp = cursor.at;
+	struct cursor cursor = { packet_pointer(context, data), packet_pointer(context, data_end) };
+	struct tcphdr *tcp;
+	struct udphdr *udp;
 
+	if (!packet || packet->transport + sizeof(struct tcphdr) > HEADERS_MAX)
+		return REASON_EXTENSION_HEADER;
+	/* hook_length() may be slow, so call it only if the packet extends beyond the first buffer. */
+	if (cursor.at + packet->network + packet->bytes > cursor.end &&
+	    packet->network + packet->bytes > hook_length(context))
+		return REASON_TRUNCATED;
 	if (packet->flags & PACKET_LATER_FRAGMENT)
 		return REASON_NONE;
+	cursor.at += at_most(packet->transport, HEADERS_MAX);
+	tcp = cursor.at;
+	udp = cursor.at;
 	switch (packet->key.protocol) {
 	case IPPROTO_TCP:
 		if ((void *)(tcp + 1) > cursor.end || exceeds_ip_length(packet, packet->transport, sizeof(*tcp)) ||
@@ -228,13 +242,7 @@ __noinline enum reason parse_any(hook_context *context, struct packet *packet)
 	if (reason)
 		return reason;
 	packet->transport = cursor.at - (void *)ethernet;
-	if (packet->transport + sizeof(struct tcphdr) > HEADERS_MAX)
-		return REASON_EXTENSION_HEADER;
-	/* hook_length() may be slow, so call it only if the packet extends beyond the first buffer. */
-	if ((void *)ethernet + packet->network + packet->bytes > cursor.end &&
-	    packet->network + packet->bytes > hook_length(context))
-		return REASON_TRUNCATED;
-	return parse_transport(packet, cursor);
+	return parse_transport(context, packet);
 }
 
 /* The first byte of an IPv4 header without options: version 4, five words. */

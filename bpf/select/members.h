@@ -107,9 +107,13 @@ __noinline bool is_listed(__u32 from, __u32 count, __u32 target)
 
 __noinline bool has_slot_in_part(__u32 offset, __u32 size, __u32 target)
 {
-	for (__u32 i = 0; i < SLOTS_PER_PART && i < size; i++)
-		if (slot_target(offset + i) == (int)target)
-			return true;
+	for (__u32 i = 0; i < SLOTS_PER_PART && i < size; i++) {
+		const int found = slot_target(offset + i);
+
+		/* Stop at the end of the map, so that the verifier does not follow that case through the loop. */
+		if (found < 0 || found == (int)target)
+			return found >= 0;
+	}
 	return false;
 }
 

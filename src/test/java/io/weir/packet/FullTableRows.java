@@ -15,9 +15,15 @@ import io.weir.packet.Counters.Count;
 import io.weir.packet.Tables.State;
 import io.weir.stats.Reason;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** Test cases for TCP connections that are opened while the flow table is full. */
 final class FullTableRows {
+
+    private static final int FIRST_FLOOD_PORT = 5000;
+
+    /** LRU_MAX in flow/eviction.h. The clock ticks once for each SYN, and is turned back 256 ticks before this. */
+    private static final int LRU_CLOCK_MAX = 0x7ffe;
 
     private FullTableRows() {}
 
@@ -80,13 +86,27 @@ final class FullTableRows {
                             int capacity = HandshakeRows.bucketCapacity(script);
                             for (int i = 2; i < capacity + 6; i++) {
                                 script.advanceTime(0.5);
-                                Packet floodSyn =
-                                        script.syn(CLIENT, VIP).withSource(CLIENT.address(script.family()), 5000 + i);
+                                Packet floodSyn = floodSyn(script, i);
                                 Step step = script.fromClient(floodSyn).counting(Count.SYNS);
                                 (i < capacity ? step : step.withReason(Reason.HALF_OPEN_EVICTED))
                                         .sent(script.forwarded(floodSyn));
                             }
                             assertThat(script.halfOpen(OTHER_CLIENT, VIP, TCP)).isPresent();
+                        })
+                        .counting(Reason.TABLE_FULL, Reason.HALF_OPEN_EVICTED)
+                        .withCapacityOne(),
+                Row.of("a flood evicts its oldest flows even when the bucket's LRU clock runs over", script -> {
+                            script.configure(setup -> setup.withBuckets(1));
+                            script.handshake();
+                            handshakeWithFullTable(script);
+                            script.path().withoutPoison(() -> floodPastClockOverflow(script));
+                            script.path().invalidateCounters();
+                            Packet syn = floodSyn(script, 0);
+                            script.fromClient(syn)
+                                    .counting(Count.SYNS)
+                                    .withReason(Reason.HALF_OPEN_EVICTED)
+                                    .sent(script.forwarded(syn));
+                            assertThat(script.flow(CLIENT, VIP, TCP)).isPresent();
                         })
                         .counting(Reason.TABLE_FULL, Reason.HALF_OPEN_EVICTED)
                         .withCapacityOne(),
@@ -102,6 +122,27 @@ final class FullTableRows {
                         .at(Hook.EGRESS)
                         .counting(Reason.TABLE_FULL)
                         .withCapacityOne());
+    }
+
+    private static Packet floodSyn(PacketScript script, int number) {
+        return script.syn(CLIENT, VIP).withSource(CLIENT.address(script.family()), FIRST_FLOOD_PORT + number);
+    }
+
+    /** Checks after each SYN near the overflow that the bucket holds the guest flow and the newest SYNs. */
+    private static void floodPastClockOverflow(PacketScript script) {
+        int room = HandshakeRows.bucketCapacity(script) - 2;
+        for (int i = 0; i < LRU_CLOCK_MAX + 2 * room; i++) {
+            script.path()
+                    .process(script.hook(), Side.CLIENTS, floodSyn(script, i).frame(), 0);
+            if (i >= LRU_CLOCK_MAX - 300) {
+                IntStream newest = IntStream.rangeClosed(FIRST_FLOOD_PORT + i - room + 1, FIRST_FLOOD_PORT + i);
+                assertThat(script.path().tables().read().halfOpen().keySet())
+                        .extracting(Tables.Key::sourcePort)
+                        .containsExactlyInAnyOrderElementsOf(IntStream.concat(newest, IntStream.of(OTHER_CLIENT.port()))
+                                .boxed()
+                                .toList());
+            }
+        }
     }
 
     /** Runs a TCP handshake while the flow table is full, and returns the client's final ACK. */
