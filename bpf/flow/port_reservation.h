@@ -118,8 +118,10 @@ __noinline int port_reserve_next_vacant(__u32 home, __u32 port, __u32 reservatio
 	struct port_set *set = port_set_of(home);
 	const __u32 first = set_start(home);
 
+	if (!set)
+		return NO_SLOT;
 #pragma clang loop unroll(disable)
-	for (__u32 i = 1; set && i < PORT_SLOTS; i++) {
+	for (__u32 i = 1; i < PORT_SLOTS; i++) {
 		const __u32 position = first + (home - first + i) % PORT_SLOTS;
 		const union slot_word before = slot_read(set, position);
 
