@@ -31,7 +31,7 @@ static __always_inline bool hook_is_egress(const struct packet *packet)
 
 static __always_inline bool strips_vlan_tags(__u32 interface)
 {
-	return is_special_interface(interface) && interface_has(interface, LINK_UNTAGS);
+	return is_special_interface(interface) && interface_has_by_call(interface, LINK_UNTAGS);
 }
 
 static __always_inline bool hook_may_miss_vlan(const struct packet *packet)
@@ -44,7 +44,7 @@ static __always_inline bool must_defer_to_tc(const struct packet *packet, const 
 	if (hop->interface == HOP_UNRESOLVED || hop->interface > HOP_NUMBER || packet->ttl <= 1 ||
 	    packet->bytes > hop->mtu)
 		return true;
-	return packet->flags & PACKET_MULTI_BUFFER && !interface_has(hop->interface, LINK_SCATTERED);
+	return packet->flags & PACKET_MULTI_BUFFER && !interface_has_by_call(hop->interface, LINK_SCATTERED);
 }
 
 static __always_inline bool hook_sends_headers(void)

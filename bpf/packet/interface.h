@@ -16,6 +16,23 @@ static __always_inline bool interface_has(__u32 interface, enum link_flag flag)
 	return link && link->flags & flag;
 }
 
+/*
+ * Like interface_has(), for paths that most packets skip. This function and master_of() are not inlined, because each
+ * copy of a map lookup makes the verifier adjust the whole program.
+ */
+__noinline bool interface_has_by_call(__u32 interface, enum link_flag flag)
+{
+	return interface_has(interface, flag);
+}
+
+/* Returns the bond that an interface is a member of, or else the interface itself. */
+__noinline __u32 master_of(__u32 interface)
+{
+	const struct link *link = bpf_map_lookup_elem(&links, &(__u32){ interface });
+
+	return link && link->master ? link->master : interface;
+}
+
 /* Whether the interface is a bond member or strips VLAN tags. Fast, but can give false positives. */
 static __always_inline bool is_special_in(const struct settings *settings, __u32 interface)
 {
@@ -35,9 +52,7 @@ static __always_inline bool is_special_interface(__u32 interface)
  */
 static __always_inline __u32 bond_of(__u32 interface)
 {
-	const struct link *link = is_special_interface(interface) ? bpf_map_lookup_elem(&links, &interface) : NULL;
-
-	return link && link->master ? link->master : interface;
+	return is_special_interface(interface) ? master_of(interface) : interface;
 }
 
 /* Whether all listeners were removed from an interface. Such an interface serves only existing connections. */
