@@ -303,7 +303,10 @@ static __always_inline __u64 pause(const struct settings *settings)
 	return pause < MIN_PAUSE_NS ? MIN_PAUSE_NS : pause > MAX_PAUSE_NS ? MAX_PAUSE_NS : pause;
 }
 
-/* This function and the next are global, so that the verifier checks their branches once and not for each bucket. */
+/*
+ * Requests a keepalive probe for the cursor's bucket, if one is due. This function and advance_cursor() are global, so
+ * that the verifier checks their branches once and not for each bucket.
+ */
 __noinline int probe_at_cursor(void)
 {
 	struct expiry *expiry = expiry_find();

@@ -221,7 +221,10 @@ static __always_inline __u32 evict(struct flow_bucket *bucket, __u64 way, const 
 	if (bucket->tag[first + 1] != TAG_V6_ADDRESSES)
 		first = way;
 	flow = &bucket->flows[first];
-	/* With branches here, the verifier would check the rest of record_put() once for each kind of victim. */
+	/*
+	 * With branches here, the verifier would check the rest of record_put() once for each kind of victim. The
+	 * timeout test is that of has_timed_out(), without the state: only half-open flows are evictable.
+	 */
 	victim = flow->target | one_if_less(0, bucket->tag[first]) * VICTIM_EXISTS |
 		 one_if_less(half_open_timeout(settings, flow), elapsed(flow->seen, now)) * VICTIM_TIMED_OUT;
 	barrier_var(victim);
@@ -257,7 +260,7 @@ __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 	if (!entry || !bucket)
 		return false;
 	bpf_spin_lock(&bucket->lock);
-	lru_rescale(bucket); /* comes first, or the verifier checks its loop once for each path that leads to it */
+	lru_rescale(bucket); /* rescale before any other branch, so that the verifier checks the loop only once */
 	v6 = record_family(&entry->flow) == FAMILY_V6;
 	is_vacant = bucket->inserts == inserts && is_evictable(bucket, way) &&
 		    (!v6 || is_evictable(bucket, pair_of(way) + 1));

@@ -29,7 +29,7 @@ static __always_inline bool is_sent(const hook_context *context)
 	return context->cb[0] == SENT_MARK_0 && context->cb[1] == SENT_MARK_1;
 }
 
-/* Not inlined, because each copy of a map lookup makes the verifier adjust the whole program. */
+/* Not inlined, because the verifier expands each map lookup, and then updates all jump offsets in the program. */
 static __noinline int drop(enum reason reason)
 {
 	count_reason(reason);

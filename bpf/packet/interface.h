@@ -17,8 +17,8 @@ static __always_inline bool interface_has(__u32 interface, enum link_flag flag)
 }
 
 /*
- * Like interface_has(), for paths that most packets skip. This function and master_of() are not inlined, because each
- * copy of a map lookup makes the verifier adjust the whole program.
+ * Like interface_has(), for paths that most packets skip. This function and master_of() are not inlined, because the
+ * verifier expands each map lookup, and then updates all jump offsets in the program.
  */
 __noinline bool interface_has_by_call(__u32 interface, enum link_flag flag)
 {

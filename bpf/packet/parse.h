@@ -57,8 +57,8 @@ static __always_inline bool exceeds_ip_length(const struct packet *packet, __u32
 }
 
 /*
- * Parses the header at the offset packet->transport. This function is global, so that the verifier does not check it
- * again for each sequence of VLAN tags and extension headers.
+ * Checks the lengths of the IP packet and its headers, and parses the header at the offset packet->transport. This
+ * function is global, so that the verifier does not check it again for each sequence of VLAN tags and extension headers.
  */
 __noinline enum reason parse_transport(hook_context *context, struct packet *packet)
 {

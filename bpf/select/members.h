@@ -110,7 +110,7 @@ __noinline bool has_slot_in_part(__u32 offset, __u32 size, __u32 target)
 	for (__u32 i = 0; i < SLOTS_PER_PART && i < size; i++) {
 		const int found = slot_target(offset + i);
 
-		/* Stop at the end of the map, so that the verifier does not follow that case through the loop. */
+		/* Stop after a failed lookup, so that the verifier does not follow it through the loop. */
 		if (found < 0 || found == (int)target)
 			return found >= 0;
 	}

@@ -22,7 +22,7 @@ final class FullTableRows {
 
     private static final int FIRST_FLOOD_PORT = 5000;
 
-    /** LRU_MAX in flow/eviction.h. The clock ticks once for each SYN, and is turned back 256 ticks before this. */
+    /** LRU_MAX in flow/eviction.h. The clock ticks once for each SYN, and is rescaled 256 ticks earlier. */
     private static final int LRU_CLOCK_MAX = 0x7ffe;
 
     private FullTableRows() {}
@@ -95,11 +95,11 @@ final class FullTableRows {
                         })
                         .counting(Reason.TABLE_FULL, Reason.HALF_OPEN_EVICTED)
                         .withCapacityOne(),
-                Row.of("a flood evicts its oldest flows even when the bucket's LRU clock runs over", script -> {
+                Row.of("a flood evicts its oldest flows even when the bucket's LRU clock is rescaled", script -> {
                             script.configure(setup -> setup.withBuckets(1));
                             script.handshake();
                             handshakeWithFullTable(script);
-                            script.path().withoutPoison(() -> floodPastClockOverflow(script));
+                            script.path().withoutPoison(() -> floodPastRescaling(script));
                             script.path().invalidateCounters();
                             Packet syn = floodSyn(script, 0);
                             script.fromClient(syn)
@@ -128,13 +128,13 @@ final class FullTableRows {
         return script.syn(CLIENT, VIP).withSource(CLIENT.address(script.family()), FIRST_FLOOD_PORT + number);
     }
 
-    /** Checks after each SYN near the overflow that the bucket holds the guest flow and the newest SYNs. */
-    private static void floodPastClockOverflow(PacketScript script) {
-        int room = HandshakeRows.bucketCapacity(script) - 2;
+    /** Checks after each SYN near the rescaling that the bucket holds the guest flow and the newest SYNs. */
+    private static void floodPastRescaling(PacketScript script) {
+        int room = HandshakeRows.bucketCapacity(script) - 2; // the established flow and the guest flow stay
         for (int i = 0; i < LRU_CLOCK_MAX + 2 * room; i++) {
             script.path()
                     .process(script.hook(), Side.CLIENTS, floodSyn(script, i).frame(), 0);
-            if (i >= LRU_CLOCK_MAX - 300) {
+            if (i >= LRU_CLOCK_MAX - 300) { // starts a few SYNs before the rescaling
                 IntStream newest = IntStream.rangeClosed(FIRST_FLOOD_PORT + i - room + 1, FIRST_FLOOD_PORT + i);
                 assertThat(script.path().tables().read().halfOpen().keySet())
                         .extracting(Tables.Key::sourcePort)
