@@ -30,7 +30,7 @@ static __always_inline bool is_sent(const hook_context *context)
 }
 
 /* Not inlined, because the verifier expands each map lookup, and then updates all jump offsets in the program. */
-static __noinline int drop(enum reason reason)
+__noinline int drop(enum reason reason)
 {
 	count_reason(reason);
 	return TC_ACT_SHOT;
