@@ -15,12 +15,9 @@ import io.weir.dataplane.KernelDataplane;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.flows.KernelFailures;
 import io.weir.dataplane.flows.KernelInspection;
-import io.weir.engine.DataplaneException;
 import io.weir.engine.NoticeLog;
 import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
-import io.weir.engine.Snapshot.HookStatus;
-import io.weir.engine.Snapshot.Purpose;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.Image;
 import io.weir.engine.loop.Engine;
@@ -66,7 +63,6 @@ import io.weir.stats.FlowStream;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.diagnosis.Diagnosis;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -207,13 +203,13 @@ public final class Node implements AutoCloseable {
         local.allowUnresolved(optionalHosts);
         probes.start(desired, optionalHosts);
         stateStore.restore(desired, inherited, probes::resolve);
-        try {
-            local.apply(desired); // fills the maps while the verifier still runs, and waits for it only to attach
-        } finally {
-            dataplane.awaitPrograms(); // if the kernel refused a program, report that instead of the failed attach
+        InitialConfiguration initial = new InitialConfiguration(engine, local, probes, dataplane::awaitPrograms);
+        if (joinsBeforeAttaching(stored)) {
+            initial.applyToMaps(desired);
+        } else {
+            initial.apply(desired);
         }
         applySettings(settings);
-        requireListening();
         statistics.start();
 
         // 5. Join the cluster.
@@ -229,11 +225,22 @@ public final class Node implements AutoCloseable {
         });
 
         // 6. Start the tasks that need an active configuration.
+        initial.awaitAttached();
         stateStore.start();
         pools.start();
         NodeOutages.register(this, pinPath, pinLock.isAdopted());
         // Resources close in reverse order. Add the outage poller last, so that it stops before the parts it watches.
         resources.add(new Scheduler(), Scheduler::close).every("outages", OutageWatch.INTERVAL, outages::poll);
+    }
+
+    /**
+     * Whether the node joins its cluster while the kernel verifies the programs. A restart has verified them before it
+     * takes over the maps. A first revision must not be stored or shared until the node has shown that it can run it.
+     */
+    private boolean joinsBeforeAttaching(Optional<StoredRevisions> stored) {
+        return clusterService.isPresent()
+                && !pinLock.isAdopted()
+                && stored.filter(StoredRevisions::hasUnstoredRevision).isEmpty();
     }
 
     private HostWatch watchNetwork(Desired desired) {
@@ -262,17 +269,6 @@ public final class Node implements AutoCloseable {
     private void applySettings(Settings settings) {
         statistics.configureAccessLog(settings.control().accessLog());
         vipWatch.listen(settings.control().vrrpNotifyFifo());
-    }
-
-    private void requireListening() {
-        List<HookStatus> hooks = status().hooks().stream()
-                .filter(hook -> hook.purposes().contains(Purpose.LISTEN))
-                .filter(hook -> !engine.state().isDetachedByOperator(hook.interfaceName()))
-                .toList();
-        if (!hooks.isEmpty() && hooks.stream().allMatch(hook -> hook.attached().isEmpty())) {
-            HookStatus first = hooks.getFirst();
-            throw new DataplaneException("cannot listen on " + first.interfaceName() + ": " + first.why(), 0);
-        }
     }
 
     public Operations operations() {

@@ -36,7 +36,7 @@ public final class Engine implements AutoCloseable {
     private final Mailbox mailbox = new Mailbox();
     private final SnapshotPublisher publisher;
 
-    /** Only the engine's thread may use this object. */
+    /** Only the engine's thread may call this object's methods. */
     private final Reconciliation reconciliation;
 
     private volatile boolean closed;
@@ -64,6 +64,18 @@ public final class Engine implements AutoCloseable {
      */
     public CompletableFuture<Snapshot> submit(Command command) {
         return mailbox.put(command);
+    }
+
+    /**
+     * Asks for one extra snapshot, which the engine publishes after filling the BPF maps and before the next attach. An
+     * attach can wait a long time for the kernel's verifier. Commands and events stay queued during that wait.
+     *
+     * @return completes when the snapshot is published. Completing it earlier withdraws the request
+     */
+    public CompletableFuture<Void> publishBeforeNextAttach() {
+        CompletableFuture<Void> published = new CompletableFuture<>();
+        reconciliation.snapshotBeforeAttach = published;
+        return published;
     }
 
     /** Queues an observation, such as a health check result. Never blocks or fails. */

@@ -76,15 +76,17 @@ final class Installer {
      * Brings the data path to the state that {@code image} describes. Continues if an interface fails to attach or
      * detach.
      *
+     * @param beforeAttach runs before each attach, when all new entries are in the BPF maps
      * @return the error for each newly failed interface
      */
-    Map<String, String> install(Image image, long now) {
+    Map<String, String> install(Image image, long now, Runnable beforeAttach) {
         Image before = installed();
         installed = Optional.empty(); // if a write below throws, the next call must re-read the kernel's maps
         Map<String, Hook> hooks = new HashMap<>(before.hooks());
         Map<String, String> newFailures = new TreeMap<>();
         for (Write write : writes(before, image)) {
             if (write instanceof Write.Attach(String name, Hook hook)) {
+                beforeAttach.run();
                 if (tryHook(write, name, now, newFailures)) {
                     hooks.put(name, hook);
                 }

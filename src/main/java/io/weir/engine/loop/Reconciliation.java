@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +49,9 @@ final class Reconciliation {
     private final SnapshotPublisher publisher;
     private final PeerUpdates peerUpdates;
     private final LogPause replanWarnings = new LogPause(Duration.ofMinutes(1), System::nanoTime);
+
+    /** See {@link Engine#publishBeforeNextAttach}. Any thread may set this field. */
+    volatile CompletableFuture<Void> snapshotBeforeAttach = CompletableFuture.completedFuture(null);
 
     private State state = State.INITIAL;
     private Optional<ImagePlan> plan = Optional.empty();
@@ -251,10 +255,18 @@ final class Reconciliation {
     /** Applies the plan. Returns new errors per interface. */
     private Map<String, String> install(long now) {
         Map<String, String> hookErrors =
-                plan.isPresent() ? installer.install(plan.get().image(), now) : Map.of();
+                plan.isPresent() ? installer.install(plan.get().image(), now, this::beforeAttach) : Map.of();
         backoff = Backoff.NONE;
         hookErrors.values().forEach(publisher::countError);
         return hookErrors;
+    }
+
+    private void beforeAttach() {
+        if (!snapshotBeforeAttach.isDone()) {
+            publish();
+            publisher.wake();
+            snapshotBeforeAttach.complete(null);
+        }
     }
 
     private void rollBack(State before, long now) {

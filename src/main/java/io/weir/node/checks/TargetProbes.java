@@ -49,6 +49,9 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private Snapshot lastSnapshot = Snapshot.NONE;
     private CheckResults lastResults;
 
+    /** Guarded by {@code this}. */
+    private boolean isPaused;
+
     private volatile CheckResults appliedResults;
     private volatile boolean hasFirstResults;
 
@@ -80,6 +83,16 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return this;
     }
 
+    /** Ignores the engine's snapshots until {@link #resumeUpdates}, so that no new health check starts. */
+    public synchronized void pauseUpdates() {
+        isPaused = true;
+    }
+
+    public synchronized void resumeUpdates() {
+        isPaused = false;
+        update();
+    }
+
     private void awaitAndUpdate() throws InterruptedException {
         Snapshot next = engine.awaitAfter(lastSnapshot.generation(), MAX_WAIT);
         CheckResults before = lastResults;
@@ -97,7 +110,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private synchronized void update() {
         CheckResults results = engine.state().checks();
         Snapshot snapshot = engine.snapshot();
-        if (snapshot.settings().isEmpty()) {
+        if (isPaused || snapshot.settings().isEmpty()) {
             return; // no configuration is applied yet
         }
         try {

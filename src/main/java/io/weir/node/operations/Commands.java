@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 
 /**
  * Sends commands to the engine and waits for their results.
@@ -27,25 +28,37 @@ record Commands(Engine engine, Runnable store) {
     /** Runs the command and waits until it takes effect. Retries once if a BPF map is temporarily full. */
     Snapshot execute(Event.Command command) {
         try {
-            try {
-                return engine.submit(command).get();
-            } catch (ExecutionException e) {
-                if (e.getCause() instanceof RefusedException refused && refused.retryAfterMs() > 0) {
-                    Thread.sleep(refused.retryAfterMs());
-                    return engine.submit(command).get();
-                }
-                throw e;
+            return await(engine.submit(command));
+        } catch (RefusedException refused) {
+            if (refused.retryAfterMs() <= 0) {
+                throw refused;
             }
+            try {
+                Thread.sleep(refused.retryAfterMs());
+            } catch (InterruptedException interrupted) {
+                throw interruptedWait(interrupted);
+            }
+            return await(engine.submit(command));
+        }
+    }
+
+    /** Waits for the engine's result, and throws the engine's own exception if the command has failed. */
+    static <T> T await(Future<T> result) {
+        try {
+            return result.get();
         } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedWaitException(
-                    "interrupted while waiting for the data path to apply the change", interrupted);
+            throw interruptedWait(interrupted);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RuntimeException cause) {
                 throw cause;
             }
             throw new IllegalStateException(e);
         }
+    }
+
+    private static InterruptedWaitException interruptedWait(InterruptedException cause) {
+        Thread.currentThread().interrupt();
+        return new InterruptedWaitException("interrupted while waiting for the data path to apply the change", cause);
     }
 
     Instant instant(long engineMs) {

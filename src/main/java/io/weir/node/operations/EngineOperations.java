@@ -126,6 +126,12 @@ public class EngineOperations implements Operations {
         commands.execute(new Event.Apply(desired));
     }
 
+    /** Like {@link #apply}, but does not wait for the programs to be attached. Use it only with empty BPF maps. */
+    public PendingApply applyUntilAttach(Desired desired) {
+        resolve(names(desired));
+        return PendingApply.submit(engine, desired);
+    }
+
     @Override
     public void replace(Desired desired) {
         resolve(names(desired));

@@ -196,10 +196,15 @@ public record StoredRevisions(
         return warnings;
     }
 
+    /** Whether the node starts with a first revision, which it has made from its configuration file. */
+    public boolean hasUnstoredRevision() {
+        return revision.isPresent() && files.list().isEmpty();
+    }
+
     /** Stores the first configuration revision. Call this only after the revision was applied successfully. */
     public void storeFirst(Desired local) {
         try {
-            if (revision.isPresent() && files.list().isEmpty()) {
+            if (hasUnstoredRevision()) {
                 files.stage(revision.get());
                 files.add(revision.get());
                 LOG.info("this node has no stored revisions, so the proxies of its file become revision 1");

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.testing.Clang;
+import io.weir.testing.LabTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests a cluster node whose start fails because it cannot attach. Such a node may already have joined its cluster,
+ * because it does so while the kernel verifies its programs.
+ */
+@LabTest
+class FailedJoinTest {
+
+    private static final String VIP = "192.0.2.80";
+    private static final int CONNECTIONS = 20;
+
+    private final Lab lab = new Lab();
+    private final Switch lan = new Switch(lab);
+    private final Host client = lan.addHost("client", 10);
+    private final Host server = lan.addHost("web", 21);
+    private final Host masterHost = lan.addHost("lb1", 1);
+    private final Host standbyHost = lan.addHost("lb2", 2);
+    private final Weir master = new Weir(masterHost, "lb1");
+    private final Weir standby = new Weir(standbyHost, "lb2");
+    private final List<EchoClient> connections = new ArrayList<>();
+
+    @BeforeEach
+    void prepare() {
+        Backend.start(server, "web", 80);
+        masterHost.address("eth0", VIP + "/32");
+        lab.writeKey("keyring");
+    }
+
+    @AfterEach
+    void close() {
+        lab.close();
+    }
+
+    @ParameterizedTest(name = ":revisions {0}")
+    @ValueSource(booleans = {false, true})
+    void the_master_is_unaffected_and_the_next_start_succeeds(boolean hasRevisions) throws IOException {
+        awaitReady(launch(master, 1, hasRevisions));
+        if (hasRevisions) {
+            // Let the standby store a revision, because a node without one attaches before it joins.
+            awaitReady(launch(standby, 2, true)).stop();
+            standby.detach();
+        }
+        connect();
+        attachForeignXdpProgram();
+        List<String> hostState = KernelNetworkState.of(standbyHost);
+
+        BadStartTest.assertRefused(launch(standby, 2, hasRevisions).awaitExit(), 1, "eth0 already has an XDP program");
+
+        assertThat(standby.pinPath()).doesNotExist();
+        assertThat(KernelNetworkState.of(standbyHost)).containsExactlyElementsOf(hostState);
+        connect();
+
+        standbyHost.ip("link set eth0 xdpgeneric off");
+        awaitReady(launch(standby, 2, hasRevisions));
+        LabAdminClient standbyApi = new LabAdminClient(standbyHost);
+        Await.until(
+                "the standby has all replicas",
+                () -> standbyApi.get("cluster/nodes").at("/lb1/shadows").asInt() == connections.size());
+
+        masterHost.ip("link set eth0 down");
+        standbyHost.address("eth0", VIP + "/32");
+        client.ip("neigh flush all");
+        server.ip("neigh flush all");
+        requestOnEachConnection();
+    }
+
+    @Test
+    void a_node_that_cannot_attach_does_not_store_its_first_revision() throws IOException {
+        attachForeignXdpProgram();
+        Program.Exit failed = launch(standby, 2, true).awaitExit();
+        BadStartTest.assertRefused(failed, 1, "eth0 already has an XDP program");
+
+        standbyHost.ip("link set eth0 xdpgeneric off");
+
+        launch(standby, 2, true).awaitLine(line -> line.contains("this node has no stored revisions"));
+    }
+
+    private void attachForeignXdpProgram() throws IOException {
+        Path program = Files.write(lab.file("other.o"), Clang.compileBpf("""
+                #include <linux/bpf.h>
+                #include <bpf/bpf_helpers.h>
+                SEC("xdp") int somebody_else(struct xdp_md *context) { return XDP_PASS; }
+                """));
+        standbyHost.run("ip link set eth0 xdpgeneric obj " + program + " sec xdp");
+    }
+
+    private void connect() throws IOException {
+        for (int i = 0; i < CONNECTIONS; i++) {
+            connections.add(lab.autoClose(EchoClient.tcp(client, VIP, 80)));
+        }
+        requestOnEachConnection();
+    }
+
+    private void requestOnEachConnection() throws IOException {
+        for (EchoClient connection : connections) {
+            assertThat(connection.requestDetails().server()).isEqualTo("web");
+        }
+    }
+
+    private static Program awaitReady(Program node) {
+        node.awaitLine(line -> line.contains(" ready: "));
+        return node;
+    }
+
+    private Program launch(Weir weir, int number, boolean hasRevisions) {
+        return weir.launch("""
+                {:proxies [{:name "web" :mode :full-nat :listen {:interfaces ["eth0"] :address "%s" :port 80}
+                            :default-target "192.0.2.21:80"}]
+                 :settings {:pin-path "%s" :xdp-mode :generic :revisions %s :admin-api {:enabled true}
+                            :cluster {:enabled true :node-id "lb%d" :bind-address "192.0.2.%4$d" :seeds ["192.0.2.%d:7946"]
+                                      :keyring-file "%s"}}}
+                """.formatted(VIP, weir.pinPath(), hasRevisions, number, 3 - number, lab.file("keyring")));
+    }
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.config.ConfigFile;
+import io.weir.engine.DataplaneException;
+import io.weir.engine.Snapshot;
+import io.weir.engine.facts.Event;
+import io.weir.engine.image.CountedFlows;
+import io.weir.engine.image.TargetCounters;
+import io.weir.engine.image.Write;
+import io.weir.engine.loop.Engine;
+import io.weir.engine.loop.Outbox;
+import io.weir.model.Desired;
+import io.weir.model.Endpoint;
+import io.weir.model.ProxyTarget;
+import io.weir.node.checks.TargetProbes;
+import io.weir.node.discovery.NoSources;
+import io.weir.node.operations.EngineOperations;
+import io.weir.policy.HealthTrack;
+import io.weir.probe.DsrCheckRouter;
+import io.weir.testing.MemoryDataplane;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests the start of a node that joins its cluster early. A fake data path holds back each attach like the verifier. */
+@Timeout(30)
+class InitialConfigurationTest {
+
+    /** Completes with true if the kernel accepts the programs. */
+    private final CompletableFuture<Boolean> verifier = new CompletableFuture<>();
+
+    private final MemoryDataplane dataplane = new MemoryDataplane();
+    private final Engine engine = new Engine(dataplane, (CountedFlows) _ -> 0, TargetCounters.NONE, Outbox.NONE);
+    private final TargetProbes probes = new TargetProbes(
+            engine, _ -> new CompletableFuture<>(), Optional.empty(), NoSources.of(engine), DsrCheckRouter.NONE);
+    private final InitialConfiguration initial =
+            new InitialConfiguration(engine, new EngineOperations(engine, probes, () -> {}), probes, () -> {
+                if (!verifier.join()) {
+                    throw new DataplaneException("the verifier refused a program", 0);
+                }
+            });
+    private ServerSocket server;
+    private Endpoint target;
+
+    @BeforeEach
+    void start() throws IOException {
+        server = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"));
+        target = Endpoint.of("127.0.0.1", server.getLocalPort());
+        dataplane.failsWrite = write -> write instanceof Write.Attach && !verifier.join();
+        engine.start().report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2), "eth1", new Event.Link(3))));
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        verifier.complete(false);
+        probes.close();
+        engine.close();
+        server.close();
+    }
+
+    @Test
+    void the_proxies_and_targets_are_known_during_the_verification() {
+        applyToMaps("eth0");
+
+        Snapshot early = engine.snapshot();
+        assertThat(early.proxyNames()).containsValue("web");
+        assertThat(early.targets()).containsValue(target);
+        assertThat(early.synchronised()).isFalse();
+        assertThat(dataplane.writes).anyMatch(Write.PutService.class::isInstance);
+
+        verifier.complete(true);
+        initial.awaitAttached();
+
+        assertThat(engine.snapshot().synchronised()).isTrue();
+        assertThat(engine.snapshot().hooks().getFirst().attached()).isPresent();
+    }
+
+    @Test
+    void health_checks_start_only_when_the_programs_are_attached() {
+        ProxyTarget checked = new ProxyTarget("web", target);
+        applyToMaps("eth0");
+
+        // checkNow() reads the latest snapshot first, so an empty result is not just a late background task.
+        assertThat(probes.checkNow(checked)).isEmpty();
+
+        verifier.complete(true);
+        initial.awaitAttached();
+        probes.awaitFirstChecks();
+
+        assertThat(engine.state().checks().status(checked)).isEqualTo(HealthTrack.Status.HEALTHY);
+    }
+
+    @Test
+    void a_program_that_the_verifier_refuses_fails_the_start() {
+        applyToMaps("eth0");
+
+        verifier.complete(false);
+
+        assertThatThrownBy(initial::awaitAttached).hasMessage("the verifier refused a program");
+    }
+
+    @Test
+    void a_missing_interface_is_reported_at_once() {
+        verifier.complete(true);
+
+        assertThatThrownBy(() -> applyToMaps("eth77"))
+                .hasMessage("cannot listen on eth77: there is no interface of this name");
+    }
+
+    @Test
+    void a_missing_interface_is_reported_at_once_even_if_the_targets_interface_exists() {
+        engine.report(new Event.PathsChanged(Map.of(target, "eth1")));
+        verifier.complete(true);
+
+        assertThatThrownBy(() -> applyToMaps("eth77"))
+                .hasMessage("cannot listen on eth77: there is no interface of this name");
+    }
+
+    private void applyToMaps(String interfaceName) {
+        Desired desired = ConfigFile.parse("""
+                {:proxies [{:name "web" :listen {:interfaces ["%s"] :port 80} :default-target "%s"}]
+                 :settings {:health-check-enabled true}}""".formatted(interfaceName, target), "config.edn");
+        probes.start(desired, Set.of());
+        initial.applyToMaps(desired);
+    }
+}
