@@ -21,6 +21,7 @@ final class Bgp implements Part {
 
     private static final Duration OBSERVATION_TIME = Duration.ofSeconds(2);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Timer BFD_DETECTION = new Timer("BFD detection time", 400);
 
     @Override
     public String name() {
@@ -65,7 +66,7 @@ final class Bgp implements Part {
             cluster.awaitSync(places);
             Row nodeFailure = measurePause(
                     "full NAT: a node dies" + load, client, () -> cluster.rack().disconnect(Place.TWO));
-            rows.accept(nodeFailure.withGoal(Goal.atMost("pause", nodeFailure.median("weir"), 700)));
+            rows.accept(withPauseGoal(nodeFailure));
         }
     }
 
@@ -92,7 +93,7 @@ final class Bgp implements Part {
             cluster.awaitSync(places);
             Row nodeFailure = measurePause(
                     "a node dies" + load, client, () -> cluster.rack().disconnect(Place.TWO));
-            rows.accept(nodeFailure.withGoal(Goal.atMost("pause", nodeFailure.median("weir"), 700)));
+            rows.accept(withPauseGoal(nodeFailure));
         }
     }
 
@@ -124,6 +125,10 @@ final class Bgp implements Part {
             long nanos = System.nanoTime() - start;
             return new Burst(nanos, connections, cluster.cpuTime().minus(before).toNanos() / (double) nanos);
         }
+    }
+
+    private static Row withPauseGoal(Row nodeFailure) {
+        return nodeFailure.withGoal(BFD_DETECTION.atMost("pause", nodeFailure.median("weir"), 1.75));
     }
 
     private static Row measurePause(String name, CheckingClient client, Runnable event) {

@@ -11,32 +11,39 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /** Turns the results of the failover benchmark into report rows, with one column for each load balancer. */
 final class FailoverRows {
 
+    private static final Timer ADVERT_INTERVAL = new Timer("VRRP advert interval", 50);
+    private static final Timer VRRP_TIMEOUT = new Timer("three VRRP adverts", 3 * ADVERT_INTERVAL.millis());
+    private static final int TCP_MIN_RTO_MILLIS = 200;
+    private static final Timer FAILOVER_AND_RETRANSMISSION =
+            new Timer("three VRRP adverts and a retransmission", VRRP_TIMEOUT.millis() + TCP_MIN_RTO_MILLIS);
+
     private final Map<FailoverCase, Map<String, Result>> results = new LinkedHashMap<>();
 
     /**
-     * A failover scenario and its performance goals. A limit of NaN means that there is no such goal.
+     * A failover scenario and its performance goals.
      *
-     * @param maxStallMillis the limit for the 99th percentile of connection stalls, in milliseconds
-     * @param maxRefusedMillis the limit for the time during which new connections fail, in milliseconds
+     * @param maxStall the limit for the 99th percentile of connection stalls
+     * @param limitsRefusals whether the time during which new connections fail has a goal
      */
-    record FailoverCase(String label, double maxStallMillis, double maxRefusedMillis) {
+    record FailoverCase(String label, Optional<Timer> maxStall, boolean limitsRefusals) {
 
         static FailoverCase nodeFailure(String label) {
-            return new FailoverCase(label, 350, 300);
+            return new FailoverCase(label, Optional.of(FAILOVER_AND_RETRANSMISSION), true);
         }
 
         static FailoverCase planned(String label) {
-            return new FailoverCase(label, 50, 300);
+            return new FailoverCase(label, Optional.of(ADVERT_INTERVAL), true);
         }
 
         static FailoverCase noFault(String label) {
-            return new FailoverCase(label, Double.NaN, 300);
+            return new FailoverCase(label, Optional.empty(), true);
         }
 
         /**
@@ -44,7 +51,7 @@ final class FailoverRows {
          * performance goals.
          */
         static FailoverCase ecmp(String label) {
-            return new FailoverCase(label, Double.NaN, Double.NaN);
+            return new FailoverCase(label, Optional.empty(), false);
         }
     }
 
@@ -105,9 +112,8 @@ final class FailoverRows {
         for (Group group : List.of(Group.BUSY, Group.PUSH)) {
             String prefix = name + "stall of " + group.name().toLowerCase(Locale.ROOT) + " ";
             rows.add(row(prefix + "p50", "ms", results, groupMetric(group, stats -> stats.stallQuantile(0.5))));
-            rows.add(atMost(
-                    failoverCase.maxStallMillis(),
-                    row(prefix + "p99", "ms", results, groupMetric(group, stats -> stats.stallQuantile(0.99)))));
+            Row p99 = row(prefix + "p99", "ms", results, groupMetric(group, stats -> stats.stallQuantile(0.99)));
+            rows.add(failoverCase.maxStall().map(timer -> atMost(1, timer, p99)).orElse(p99));
             rows.add(row(prefix + "max", "ms", results, groupMetric(group, stats -> stats.stallQuantile(1))));
         }
         rows.add(row(
@@ -115,13 +121,12 @@ final class FailoverRows {
                 "ms",
                 results,
                 result -> result.outcome().pauseMillis()));
-        rows.add(atMost(
-                failoverCase.maxRefusedMillis(),
-                row(
-                        name + "new connections refused for",
-                        "ms",
-                        results,
-                        result -> result.outcome().fresh().refusedMillis())));
+        Row refused = row(
+                name + "new connections refused for",
+                "ms",
+                results,
+                result -> result.outcome().fresh().refusedMillis());
+        rows.add(failoverCase.limitsRefusals() ? atMost(2, VRRP_TIMEOUT, refused) : refused);
         rows.add(row(
                 name + "new connections that broke, or were never answered",
                 "connections",
@@ -132,7 +137,11 @@ final class FailoverRows {
     }
 
     private static Row atMost(double limit, Row row) {
-        return Double.isNaN(limit) ? row : withGoals(row, name -> Goal.atMost(name, row.median(name), limit));
+        return withGoals(row, name -> Goal.atMost(name, row.median(name), limit));
+    }
+
+    private static Row atMost(double factor, Timer timer, Row row) {
+        return withGoals(row, name -> timer.atMost(name, row.median(name), factor));
     }
 
     private static Row atLeast(double limit, Row row) {

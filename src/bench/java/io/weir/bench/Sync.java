@@ -213,11 +213,12 @@ final class Sync implements Part {
                         "lag at " + perSecond + " connections/s, median", "ms", WEIR, millis(status.lagMedian())));
                 Row row =
                         Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", WEIR, millis(status.lag99()));
-                // At 50 connections/s, the replication lag comes mostly from the polling interval, so its goal is a
-                // fixed 10 ms. At higher rates, the goal scales with the machine's speed.
+                // At 50 connections/s, the replication lag comes mostly from the polling interval. At higher rates,
+                // it depends on the machine's speed.
                 rows.accept(row.withGoal(
                         perSecond == 50
-                                ? Goal.atMost(WEIR, row.median(WEIR), 10)
+                                ? new Timer("polling interval", POLL_INTERVAL_NANOS / 1e6)
+                                        .atMost(WEIR, row.median(WEIR), 5)
                                 : MemoryLatency.measure().millisAtMost(WEIR, row.median(WEIR), 620_000)));
             }
         }
