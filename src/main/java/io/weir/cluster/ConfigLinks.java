@@ -7,6 +7,7 @@ import io.weir.cluster.revision.ConfigFrame;
 import io.weir.model.NodeId;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 
@@ -15,7 +16,8 @@ public final class ConfigLinks {
 
     private final Membership membership;
     private final Map<NodeId, Boolean> supportsConfig = new ConcurrentHashMap<>();
-    private volatile BiConsumer<NodeId, ConfigFrame> receiver = (_, _) -> {};
+    private volatile CompletableFuture<BiConsumer<NodeId, ConfigFrame>> receiver =
+            CompletableFuture.completedFuture((_, _) -> {});
 
     ConfigLinks(Membership membership) {
         this.membership = membership;
@@ -26,11 +28,22 @@ public final class ConfigLinks {
     }
 
     void receive(NodeId peer, byte[] frame) {
-        ConfigFrame.read(frame).ifPresent(content -> receiver.accept(peer, content));
+        ConfigFrame.read(frame).ifPresent(content -> receiver.join().accept(peer, content));
+    }
+
+    /** Makes the links' reader threads wait until {@link #onFrame} is called, instead of dropping their frames. */
+    public void holdFrames() {
+        receiver = new CompletableFuture<>();
+    }
+
+    void dropHeldFrames() {
+        receiver.complete((_, _) -> {});
     }
 
     public void onFrame(BiConsumer<NodeId, ConfigFrame> consumer) {
-        receiver = consumer;
+        if (!receiver.complete(consumer)) {
+            receiver = CompletableFuture.completedFuture(consumer);
+        }
     }
 
     public Set<NodeId> peers() {

@@ -55,6 +55,7 @@ public final class Membership implements AutoCloseable {
     private final MembershipChanges changes;
     private final LinkTransport transport;
     private volatile Supplier<Identity.Readiness> readiness = () -> Identity.Readiness.UNKNOWN;
+    private volatile boolean announcesLeave = true;
     private volatile BiConsumer<NodeId, byte[]> factReceiver = (_, _) -> {};
 
     /**
@@ -265,13 +266,22 @@ public final class Membership implements AutoCloseable {
         return clash.olderNode();
     }
 
+    /** Sets whether {@link #close} tells the peers that this node leaves. Without that message, they report it as dead. */
+    public void setAnnouncesLeave(boolean announces) {
+        announcesLeave = announces;
+    }
+
     @Override
     public void close() {
+        if (!announcesLeave) {
+            disconnect();
+        }
         swim.close();
         disconnect();
     }
 
     void disconnect() {
+        configs.dropHeldFrames();
         flows.close();
         links.close();
     }

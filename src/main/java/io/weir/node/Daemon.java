@@ -107,6 +107,7 @@ public final class Daemon implements Configurations, AutoCloseable {
             node.undoStart();
             throw e;
         }
+        node.confirmStart();
 
         // 9. Report readiness to keepalived, record the running configuration, and watch its file.
         readiness.start();

@@ -10,62 +10,40 @@ import io.weir.node.checks.TargetProbes;
 import io.weir.node.operations.EngineOperations;
 import io.weir.node.operations.PendingApply;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Applies the configuration with which a node starts. The engine fills the BPF maps while the kernel still verifies the
- * programs, and waits for the verifier only to attach them. Only the thread that starts the node may use this class.
+ * programs, and waits for the verifier only to attach them.
+ *
+ * @param awaitPrograms waits for the verifier, and throws if the verifier has refused a program
  */
-final class InitialConfiguration {
-
-    private final Engine engine;
-    private final EngineOperations operations;
-    private final TargetProbes probes;
-    private final Runnable awaitPrograms;
-
-    /** Waits for the rest of the work that {@link #applyToMaps} has started. */
-    private Optional<Runnable> unfinished = Optional.empty();
-
-    /** @param awaitPrograms waits for the verifier, and throws if it has refused a program */
-    InitialConfiguration(Engine engine, EngineOperations operations, TargetProbes probes, Runnable awaitPrograms) {
-        this.engine = engine;
-        this.operations = operations;
-        this.probes = probes;
-        this.awaitPrograms = awaitPrograms;
-    }
+record InitialConfiguration(Engine engine, EngineOperations operations, TargetProbes probes, Runnable awaitPrograms) {
 
     /** Returns when the programs are attached. Throws if the node cannot listen on any interface. */
     void apply(Desired desired) {
-        await(() -> operations.apply(desired));
+        requireAttached(() -> operations.apply(desired));
     }
 
     /**
-     * Like {@link #apply}, but may return as soon as the maps hold the configuration. The node can then copy its peers'
-     * connections during the verification. The caller must call {@link #awaitAttached} afterwards.
+     * Like {@link #apply(Desired)}, but runs a task between filling the maps and attaching the programs. The maps must
+     * be empty. The task is skipped if nothing is left to wait for, or if the start is already certain to fail.
      */
-    void applyToMaps(Desired desired) {
+    void apply(Desired desired, Runnable duringVerification) {
         // A direct server return check needs the attached programs. Without them, a healthy target would fail it.
         probes.pauseUpdates();
-        PendingApply pending = operations.applyUntilAttach(desired);
-        unfinished = Optional.of(pending::await);
-        // Report errors that are already certain now, so that the peers do not see a node that cannot start.
-        if (pending.isDone() || listeningHooks().stream().allMatch(hook -> hook.index() == 0)) {
-            awaitAttached();
-        }
-    }
-
-    /** Completes {@link #applyToMaps}. Does nothing if the programs are already attached. */
-    void awaitAttached() {
-        unfinished.ifPresent(work -> {
-            unfinished = Optional.empty();
-            await(work);
-            probes.resumeUpdates();
+        requireAttached(() -> {
+            PendingApply pending = operations.applyUntilAttach(desired);
+            if (!pending.isDone() && listeningHooks().stream().anyMatch(InitialConfiguration::interfaceExists)) {
+                duringVerification.run();
+            }
+            pending.await();
         });
+        probes.resumeUpdates();
     }
 
-    private void await(Runnable work) {
+    private void requireAttached(Runnable apply) {
         try {
-            work.run();
+            apply.run();
         } finally {
             awaitPrograms.run(); // if the kernel refused a program, report that instead of the failed attach
         }
@@ -74,6 +52,10 @@ final class InitialConfiguration {
             HookStatus first = hooks.getFirst();
             throw new DataplaneException("cannot listen on " + first.interfaceName() + ": " + first.why(), 0);
         }
+    }
+
+    private static boolean interfaceExists(HookStatus hook) {
+        return hook.index() != 0;
     }
 
     private List<HookStatus> listeningHooks() {

@@ -48,6 +48,7 @@ import io.weir.node.operations.StoredClients;
 import io.weir.node.operations.TrackedConnections;
 import io.weir.node.peers.ClusterControl;
 import io.weir.node.peers.ClusterService;
+import io.weir.node.peers.EarlyJoin;
 import io.weir.node.peers.SharedConfiguration;
 import io.weir.node.peers.StoredRevisions;
 import io.weir.node.problems.ForwardingOff;
@@ -90,6 +91,7 @@ public final class Node implements AutoCloseable {
     final OutageWatch outages = new OutageWatch(System::nanoTime);
 
     private final PinLock pinLock;
+    private final Optional<EarlyJoin> earlyJoin;
     private final OpenResources resources;
     private final Connections connections;
     private final Metrics metrics;
@@ -98,6 +100,7 @@ public final class Node implements AutoCloseable {
 
     public static Node startEmbedded(Desired desired) {
         Node node = start(desired, Optional.empty());
+        node.confirmStart();
         node.probes.awaitFirstChecks();
         node.clusterService.ifPresent(peers -> peers.setOutOfService(() -> false));
         return node;
@@ -204,28 +207,24 @@ public final class Node implements AutoCloseable {
         probes.start(desired, optionalHosts);
         stateStore.restore(desired, inherited, probes::resolve);
         InitialConfiguration initial = new InitialConfiguration(engine, local, probes, dataplane::awaitPrograms);
-        if (joinsBeforeAttaching(stored)) {
-            initial.applyToMaps(desired);
+        this.earlyJoin = clusterService.map(cluster -> new EarlyJoin(cluster.membership(), pinPath));
+        // A restart gains nothing from an early join, because it has waited for the verifier in step 2.
+        if (earlyJoin.isPresent() && !pinLock.isAdopted()) {
+            initial.apply(desired, () -> earlyJoin.get().runIfAllowed(() -> joinCluster(scheduler)));
         } else {
             initial.apply(desired);
         }
         applySettings(settings);
         statistics.start();
 
-        // 5. Join the cluster.
+        // 5. Share the configuration, and join the cluster unless step 4 has done so.
         stored.ifPresent(revisions -> revisions.storeFirst(localConfig));
         this.sharedConfig = new SharedConfiguration(
                 stored, clusterService, local, probes::unresolved, vipWatch::roles, discovery, counts, resources);
         this.operations = new NodeOperations(local, sharedConfig.revisions(), this::applySettings);
-        clusterService.ifPresent(cluster -> {
-            cluster.start(engine, probes, dataplane, scheduler);
-            // At shutdown, the cluster service must close before the engine that it uses. The resource added last is
-            // closed first, so add the service a second time.
-            resources.add(cluster, ClusterService::close);
-        });
+        joinCluster(scheduler);
 
         // 6. Start the tasks that need an active configuration.
-        initial.awaitAttached();
         stateStore.start();
         pools.start();
         NodeOutages.register(this, pinPath, pinLock.isAdopted());
@@ -233,14 +232,13 @@ public final class Node implements AutoCloseable {
         resources.add(new Scheduler(), Scheduler::close).every("outages", OutageWatch.INTERVAL, outages::poll);
     }
 
-    /**
-     * Whether the node joins its cluster while the kernel verifies the programs. A restart has verified them before it
-     * takes over the maps. A first revision must not be stored or shared until the node has shown that it can run it.
-     */
-    private boolean joinsBeforeAttaching(Optional<StoredRevisions> stored) {
-        return clusterService.isPresent()
-                && !pinLock.isAdopted()
-                && stored.filter(StoredRevisions::hasUnstoredRevision).isEmpty();
+    private void joinCluster(Scheduler scheduler) {
+        clusterService.ifPresent(cluster -> {
+            cluster.start(engine, probes, dataplane, scheduler);
+            // At shutdown, the cluster service must close before the engine that it uses. The resource added last is
+            // closed first, so add the service again.
+            resources.add(cluster, ClusterService::close);
+        });
     }
 
     private HostWatch watchNetwork(Desired desired) {
@@ -320,6 +318,11 @@ public final class Node implements AutoCloseable {
         }
     }
 
+    /** Call this after {@link #start}, once {@link #undoStart} can no longer become necessary. */
+    void confirmStart() {
+        earlyJoin.ifPresent(EarlyJoin::onStarted);
+    }
+
     void undoStart() {
         if (closed.compareAndSet(false, true)) {
             stop(resources, pinLock, !pinLock.isAdopted());
@@ -327,10 +330,18 @@ public final class Node implements AutoCloseable {
     }
 
     private static void stop(OpenResources resources, PinLock pinLock, boolean detach) {
+        // An interrupted thread would not wait for other threads to stop, and would close the shared lock file.
+        boolean wasInterrupted = Thread.interrupted();
         try {
-            resources.close();
+            try {
+                resources.close();
+            } finally {
+                pinLock.release(detach);
+            }
         } finally {
-            pinLock.release(detach);
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 

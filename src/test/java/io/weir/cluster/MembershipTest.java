@@ -8,6 +8,7 @@ import io.weir.cluster.link.LinkKind;
 import io.weir.cluster.link.LinkRefusal;
 import io.weir.cluster.link.Links;
 import io.weir.cluster.link.PeerAddress;
+import io.weir.cluster.revision.ConfigFrame;
 import io.weir.engine.Notice.MemberChange;
 import io.weir.engine.Scheduler;
 import io.weir.lab.Await;
@@ -20,6 +21,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -67,6 +69,44 @@ class MembershipTest {
                             event.change() == MemberChange.LEAVE && event.node().equals(LoopbackCluster.name(2)));
             cluster.start(2);
             awaitAndPrintTime("the stopped node has rejoined", () -> cluster.hasConverged(1, 2, 3));
+        }
+    }
+
+    @Test
+    void a_node_that_closes_without_a_leave_message_is_reported_as_dead() throws IOException {
+        try (LoopbackCluster cluster = new LoopbackCluster(2)) {
+            cluster.start(1);
+            cluster.start(2).setAnnouncesLeave(false);
+            Await.until("both nodes have joined", () -> cluster.hasConverged(1, 2));
+            Subscription<MembershipEvent> events = cluster.node(1).subscribe(100);
+
+            cluster.node(2).close();
+
+            Await.until("the first node is alone", () -> cluster.hasConverged(1));
+            assertThat(events.take(10))
+                    .extracting(MembershipEvent::change)
+                    .contains(MemberChange.DEAD)
+                    .doesNotContain(MemberChange.LEAVE);
+        }
+    }
+
+    @Test
+    void held_configuration_frames_reach_a_receiver_that_is_set_later() throws Exception {
+        try (LoopbackCluster cluster = new LoopbackCluster(2)) {
+            ConfigLinks held = cluster.start(2).configs();
+            held.holdFrames();
+            ConfigFrame sent = new ConfigFrame.Forget(new NodeId("gone"));
+            byte[] frame = sent.bytes();
+            Thread reader = Thread.ofPlatform().start(() -> held.receive(LoopbackCluster.name(1), frame));
+            Await.until(
+                    "the reader waits or has dropped the frame",
+                    () -> Set.of(Thread.State.WAITING, Thread.State.TERMINATED).contains(reader.getState()));
+            List<ConfigFrame> received = new ArrayList<>();
+
+            held.onFrame((_, content) -> received.add(content));
+            reader.join();
+
+            assertThat(received).containsExactly(sent);
         }
     }
 

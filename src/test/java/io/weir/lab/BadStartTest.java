@@ -2,6 +2,7 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.LoadBalancer;
 import io.weir.config.ConfigText;
 import io.weir.lab.Site.Frames;
 import io.weir.model.Desired;
@@ -99,6 +100,22 @@ class BadStartTest {
         assertThat(site.balancer().run("bpftool net show"))
                 .contains("front")
                 .contains(mode == XdpMode.GENERIC ? "generic" : "driver");
+    }
+
+    /** A start that is interrupted cleans up in the same way. */
+    @Test
+    void an_interrupted_thread_still_removes_the_data_path() throws Exception {
+        Settings settings = Settings.DEFAULT.withPinPath(weir.pinPath()).withOnStop(Settings.OnStop.DETACH);
+
+        boolean staysInterrupted = site.balancer().inNewThread(() -> {
+            try (LoadBalancer _ = LoadBalancer.start(site.desired(settings, 100))) {
+                Thread.currentThread().interrupt();
+            }
+            return Thread.interrupted();
+        });
+
+        assertThat(staysInterrupted).isTrue();
+        assertHostUnchanged();
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.node.host.RuntimeFile;
 import io.weir.testing.Clang;
 import io.weir.testing.LabTest;
 import java.io.IOException;
@@ -50,13 +51,8 @@ class FailedJoinTest {
 
     @ParameterizedTest(name = ":revisions {0}")
     @ValueSource(booleans = {false, true})
-    void the_master_is_unaffected_and_the_next_start_succeeds(boolean hasRevisions) throws IOException {
+    void the_masters_connections_continue_and_the_next_start_copies_them(boolean hasRevisions) throws IOException {
         awaitReady(launch(master, 1, hasRevisions));
-        if (hasRevisions) {
-            // Let the standby store a revision, because a node without one attaches before it joins.
-            awaitReady(launch(standby, 2, true)).stop();
-            standby.detach();
-        }
         connect();
         attachForeignXdpProgram();
         List<String> hostState = KernelNetworkState.of(standbyHost);
@@ -64,6 +60,7 @@ class FailedJoinTest {
         BadStartTest.assertRefused(launch(standby, 2, hasRevisions).awaitExit(), 1, "eth0 already has an XDP program");
 
         assertThat(standby.pinPath()).doesNotExist();
+        assertThat(RuntimeFile.RUNNING_REVISION.path(standby.pinPath())).doesNotExist();
         assertThat(KernelNetworkState.of(standbyHost)).containsExactlyElementsOf(hostState);
         connect();
 
@@ -90,6 +87,60 @@ class FailedJoinTest {
         standbyHost.ip("link set eth0 xdpgeneric off");
 
         launch(standby, 2, true).awaitLine(line -> line.contains("this node has no stored revisions"));
+    }
+
+    @Test
+    void a_node_that_fails_again_and_again_does_not_block_the_masters_drains() throws IOException {
+        awaitReady(launch(master, 1, false));
+        attachForeignXdpProgram();
+        failToStartStandby();
+
+        Program drain = master.startCommand("drain", "-c", masterFile(), "192.0.2.21:80", "--wait", "--timeout", "25");
+        do {
+            failToStartStandby();
+        } while (drain.isAlive());
+
+        drain.awaitSuccess();
+    }
+
+    @Test
+    void a_failed_start_does_not_clear_the_dead_peer_alert() throws IOException {
+        Program masterNode = awaitReady(launch(master, 1, false));
+        Program standbyNode = awaitReady(launch(standby, 2, false));
+        masterNode.awaitLine(line -> line.contains("lb2 at 192.0.2.2:7946 joined"));
+        standbyNode.kill();
+        standby.detach();
+        masterNode.awaitLine(line -> line.contains("outage peer_dead"));
+        attachForeignXdpProgram();
+
+        failToStartStandby();
+
+        Await.until(
+                "the master reports lb2 as dead",
+                () -> master.command("cluster", "-c", masterFile())
+                        .output()
+                        .getFirst()
+                        .contains("1 dead"));
+    }
+
+    @Test
+    void a_node_that_has_joined_early_announces_a_later_stop() {
+        Program masterNode = awaitReady(launch(master, 1, false));
+        Program standbyNode = awaitReady(launch(standby, 2, false));
+        masterNode.awaitLine(line -> line.contains("lb2 at 192.0.2.2:7946 joined"));
+
+        standbyNode.stop();
+
+        masterNode.awaitLine(line -> line.contains("lb2") && line.contains(" left"));
+        assertThat(RuntimeFile.EARLY_JOIN.path(standby.pinPath())).doesNotExist();
+    }
+
+    private void failToStartStandby() {
+        BadStartTest.assertRefused(launch(standby, 2, false).awaitExit(), 1, "eth0 already has an XDP program");
+    }
+
+    private String masterFile() {
+        return lab.file("lb1.edn").toString();
     }
 
     private void attachForeignXdpProgram() throws IOException {

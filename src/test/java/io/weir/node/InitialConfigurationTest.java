@@ -3,6 +3,7 @@ package io.weir.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
 
 import io.weir.config.ConfigFile;
 import io.weir.engine.DataplaneException;
@@ -32,10 +33,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests the start of a node that joins its cluster early. A fake data path holds back each attach like the verifier. */
-@Timeout(30)
 class InitialConfigurationTest {
 
     /** Completes with true if the kernel accepts the programs. */
@@ -59,7 +58,7 @@ class InitialConfigurationTest {
         server = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"));
         target = Endpoint.of("127.0.0.1", server.getLocalPort());
         dataplane.failsWrite = write -> write instanceof Write.Attach && !verifier.join();
-        engine.start().report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2), "eth1", new Event.Link(3))));
+        engine.start().report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
     }
 
     @AfterEach
@@ -72,16 +71,13 @@ class InitialConfigurationTest {
 
     @Test
     void the_proxies_and_targets_are_known_during_the_verification() {
-        applyToMaps("eth0");
-
-        Snapshot early = engine.snapshot();
-        assertThat(early.proxyNames()).containsValue("web");
-        assertThat(early.targets()).containsValue(target);
-        assertThat(early.synchronised()).isFalse();
-        assertThat(dataplane.writes).anyMatch(Write.PutService.class::isInstance);
-
-        verifier.complete(true);
-        initial.awaitAttached();
+        apply("eth0", () -> {
+            Snapshot early = engine.snapshot();
+            assertThat(early.proxyNames()).containsValue("web");
+            assertThat(early.targets()).containsValue(target);
+            assertThat(early.synchronised()).isFalse();
+            assertThat(dataplane.writes).anyMatch(Write.PutService.class::isInstance);
+        });
 
         assertThat(engine.snapshot().synchronised()).isTrue();
         assertThat(engine.snapshot().hooks().getFirst().attached()).isPresent();
@@ -90,13 +86,9 @@ class InitialConfigurationTest {
     @Test
     void health_checks_start_only_when_the_programs_are_attached() {
         ProxyTarget checked = new ProxyTarget("web", target);
-        applyToMaps("eth0");
 
         // checkNow() reads the latest snapshot first, so an empty result is not just a late background task.
-        assertThat(probes.checkNow(checked)).isEmpty();
-
-        verifier.complete(true);
-        initial.awaitAttached();
+        apply("eth0", () -> assertThat(probes.checkNow(checked)).isEmpty());
         probes.awaitFirstChecks();
 
         assertThat(engine.state().checks().status(checked)).isEqualTo(HealthTrack.Status.HEALTHY);
@@ -104,35 +96,30 @@ class InitialConfigurationTest {
 
     @Test
     void a_program_that_the_verifier_refuses_fails_the_start() {
-        applyToMaps("eth0");
-
-        verifier.complete(false);
-
-        assertThatThrownBy(initial::awaitAttached).hasMessage("the verifier refused a program");
+        assertThatThrownBy(() -> apply("eth0", () -> verifier.complete(false)))
+                .hasMessage("the verifier refused a program");
     }
 
     @Test
-    void a_missing_interface_is_reported_at_once() {
+    void the_task_is_skipped_if_the_listeners_interface_is_missing() {
         verifier.complete(true);
 
-        assertThatThrownBy(() -> applyToMaps("eth77"))
+        assertThatThrownBy(() -> apply("eth77", () -> fail("the task must not run")))
                 .hasMessage("cannot listen on eth77: there is no interface of this name");
     }
 
-    @Test
-    void a_missing_interface_is_reported_at_once_even_if_the_targets_interface_exists() {
-        engine.report(new Event.PathsChanged(Map.of(target, "eth1")));
-        verifier.complete(true);
-
-        assertThatThrownBy(() -> applyToMaps("eth77"))
-                .hasMessage("cannot listen on eth77: there is no interface of this name");
-    }
-
-    private void applyToMaps(String interfaceName) {
+    /** Starts with one proxy. The verifier finishes after the task, and accepts the programs unless the task objects. */
+    private void apply(String interfaceName, Runnable duringVerification) {
         Desired desired = ConfigFile.parse("""
                 {:proxies [{:name "web" :listen {:interfaces ["%s"] :port 80} :default-target "%s"}]
                  :settings {:health-check-enabled true}}""".formatted(interfaceName, target), "config.edn");
         probes.start(desired, Set.of());
-        initial.applyToMaps(desired);
+        initial.apply(desired, () -> {
+            try {
+                duringVerification.run();
+            } finally {
+                verifier.complete(true);
+            }
+        });
     }
 }

@@ -70,7 +70,7 @@ public final class Engine implements AutoCloseable {
      * Asks for one extra snapshot, which the engine publishes after filling the BPF maps and before the next attach. An
      * attach can wait a long time for the kernel's verifier. Commands and events stay queued during that wait.
      *
-     * @return completes when the snapshot is published. Completing it earlier withdraws the request
+     * @return completes when the snapshot is published. To withdraw the request, the caller completes the future itself
      */
     public CompletableFuture<Void> publishBeforeNextAttach() {
         CompletableFuture<Void> published = new CompletableFuture<>();

@@ -83,7 +83,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return this;
     }
 
-    /** Ignores the engine's snapshots until {@link #resumeUpdates}, so that no new health check starts. */
+    /** Ignores the engine's snapshots until {@link #resumeUpdates}, so that no new health check or periodic DNS lookup starts. */
     public synchronized void pauseUpdates() {
         isPaused = true;
     }
@@ -111,7 +111,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         CheckResults results = engine.state().checks();
         Snapshot snapshot = engine.snapshot();
         if (isPaused || snapshot.settings().isEmpty()) {
-            return; // no configuration is applied yet
+            return; // the first configuration is not in effect yet
         }
         try {
             names.update(snapshot);

@@ -33,6 +33,8 @@ public enum RuntimeFile {
     RUNNING_REVISION("running-%1$08x", OwnFiles.FOR_GROUP, 256),
     /** If this file exists, the node is in standby. The file disappears at reboot. See {@link StandbyFile}. */
     STANDBY("standby-%1$08x", OwnFiles.FOR_ALL, 1),
+    /** Exists from a node's early cluster join until a start has succeeded. The file is empty. */
+    EARLY_JOIN("joining-%1$08x", OwnFiles.FOR_ALL, 1),
     /** The result of the last reload. */
     RELOAD("reload-%1$d", OwnFiles.FOR_OWNER, 64);
 
@@ -61,7 +63,7 @@ public enum RuntimeFile {
     }
 
     public static void removeAfterDetach(Path pinPath) {
-        Stream.of(READY, VIPS, CONFIG_PROBLEMS, HEALTH, RUNNING_REVISION, HELD_VIPS, ROUTED)
+        Stream.of(READY, VIPS, CONFIG_PROBLEMS, HEALTH, RUNNING_REVISION, HELD_VIPS, ROUTED, EARLY_JOIN)
                 .forEach(file -> file.of(pinPath).remove());
     }
 }

@@ -53,6 +53,7 @@ public final class ClusterService implements AutoCloseable {
     private final Membership membership;
     private final SharedFacts facts;
     private volatile Cluster settings;
+    private final AtomicBoolean started = new AtomicBoolean();
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile Optional<ReplicationThread> flows = Optional.empty();
 
@@ -239,7 +240,11 @@ public final class ClusterService implements AutoCloseable {
         revisionBlocker = blocker;
     }
 
+    /** Joins the cluster. Further calls do nothing. */
     public void start(Engine engine, TargetProbes probes, KernelDataplane dataplane, Scheduler scheduler) {
+        if (started.getAndSet(true)) {
+            return;
+        }
         scheduler.consume("members", membership.subscribe(1024), event -> {
             if (event.change() == MemberChange.JOIN || event.change() == MemberChange.RESTART) {
                 divideSourcePorts(event.node(), dataplane);

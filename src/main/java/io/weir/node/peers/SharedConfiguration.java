@@ -48,7 +48,8 @@ public final class SharedConfiguration {
     private final Optional<RevisionService> revisions;
 
     /**
-     * Create this object after the first configuration has been applied, and before the node joins its cluster.
+     * Create this object after the first configuration has been applied. The node must not have joined its cluster
+     * yet, unless it holds back the frames of its peers; see {@link EarlyJoin}.
      *
      * @param engine applies changes to this node only, without replicating them to the cluster
      */
@@ -75,8 +76,8 @@ public final class SharedConfiguration {
         this.revisions = initial.map(stored ->
                 new RevisionService(stored, new RevisionRunner(stored, engine, unresolved, counts, self), new Peers()));
         revisions.ifPresent(service -> resources.add(service, RevisionService::close));
-        membership.ifPresent(members -> members.configs().onFrame(this::onFrame));
         revisions.ifPresent(service -> cluster.ifPresent(peers -> peers.awaitRevisions(() -> syncBlocker(service))));
+        membership.ifPresent(members -> members.configs().onFrame(this::onFrame));
     }
 
     private void onFrame(NodeId from, ConfigFrame frame) {

@@ -196,15 +196,10 @@ public record StoredRevisions(
         return warnings;
     }
 
-    /** Whether the node starts with a first revision, which it has made from its configuration file. */
-    public boolean hasUnstoredRevision() {
-        return revision.isPresent() && files.list().isEmpty();
-    }
-
     /** Stores the first configuration revision. Call this only after the revision was applied successfully. */
     public void storeFirst(Desired local) {
         try {
-            if (hasUnstoredRevision()) {
+            if (revision.isPresent() && files.list().isEmpty()) {
                 files.stage(revision.get());
                 files.add(revision.get());
                 LOG.info("this node has no stored revisions, so the proxies of its file become revision 1");
