@@ -274,6 +274,7 @@ public final class Membership implements AutoCloseable {
     @Override
     public void close() {
         if (!announcesLeave) {
+            changes.stop();
             disconnect();
         }
         swim.close();

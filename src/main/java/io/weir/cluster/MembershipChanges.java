@@ -30,6 +30,7 @@ final class MembershipChanges implements ClusterMessageHandler {
     private final Set<NodeId> warned = ConcurrentHashMap.newKeySet();
     final Feed<MembershipEvent> events = new Feed<>();
     final Feed<byte[]> gossips = new Feed<>();
+    private volatile boolean isStopped;
 
     MembershipChanges(Roster roster, Membership membership, Links links, FlowLinks flows) {
         this.roster = roster;
@@ -72,7 +73,15 @@ final class MembershipChanges implements ClusterMessageHandler {
         update(now -> roster.onStatus(report, now));
     }
 
+    /** Ignores all further changes. Once this node has closed its links, every peer would seem to have failed. */
+    void stop() {
+        isStopped = true;
+    }
+
     private void update(LongFunction<List<MembershipEvent>> change) {
+        if (isStopped) {
+            return;
+        }
         synchronized (roster) {
             change.apply(System.nanoTime()).forEach(this::handle);
         }

@@ -26,7 +26,7 @@ record InitialConfiguration(Engine engine, EngineOperations operations, TargetPr
 
     /**
      * Like {@link #apply(Desired)}, but runs a task between filling the maps and attaching the programs. The maps must
-     * be empty. The task is skipped if nothing is left to wait for, or if the start is already certain to fail.
+     * be empty. The task is skipped if the engine has already finished, or if the start is already certain to fail.
      */
     void apply(Desired desired, Runnable duringVerification) {
         // A direct server return check needs the attached programs. Without them, a healthy target would fail it.

@@ -7,6 +7,8 @@ import io.weir.node.host.RuntimeFile;
 import io.weir.testing.Clang;
 import io.weir.testing.LabTest;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -103,17 +105,26 @@ class FailedJoinTest {
         drain.awaitSuccess();
     }
 
-    @Test
-    void a_failed_start_does_not_clear_the_dead_peer_alert() throws IOException {
+    /** With a busy admin port, the second attempt joins after the attach, and fails only then. */
+    @ParameterizedTest(name = "the admin port is in use: {0}")
+    @ValueSource(booleans = {false, true})
+    void a_failed_start_does_not_clear_the_dead_peer_alert(boolean isAdminPortBusy) throws IOException {
         Program masterNode = awaitReady(launch(master, 1, false));
         Program standbyNode = awaitReady(launch(standby, 2, false));
         masterNode.awaitLine(line -> line.contains("lb2 at 192.0.2.2:7946 joined"));
         standbyNode.kill();
         standby.detach();
         masterNode.awaitLine(line -> line.contains("outage peer_dead"));
-        attachForeignXdpProgram();
 
-        failToStartStandby();
+        if (isAdminPortBusy) {
+            lab.autoClose(standbyHost.in(() -> new ServerSocket(8081, 1, InetAddress.ofLiteral("127.0.0.1"))));
+            for (int attempt = 0; attempt < 2; attempt++) {
+                BadStartTest.assertRefused(launch(standby, 2, false).awaitExit(), 1, "8081");
+            }
+        } else {
+            attachForeignXdpProgram();
+            failToStartStandby();
+        }
 
         Await.until(
                 "the master reports lb2 as dead",
@@ -136,7 +147,9 @@ class FailedJoinTest {
     }
 
     private void failToStartStandby() {
-        BadStartTest.assertRefused(launch(standby, 2, false).awaitExit(), 1, "eth0 already has an XDP program");
+        Program.Exit exit = launch(standby, 2, false).awaitExit();
+        BadStartTest.assertRefused(exit, 1, "eth0 already has an XDP program");
+        assertThat(exit.toString()).doesNotContain("lb1 does not answer");
     }
 
     private String masterFile() {

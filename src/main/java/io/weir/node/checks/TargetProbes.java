@@ -111,7 +111,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         CheckResults results = engine.state().checks();
         Snapshot snapshot = engine.snapshot();
         if (isPaused || snapshot.settings().isEmpty()) {
-            return; // the first configuration is not in effect yet
+            return; // the programs are not attached yet, or the engine has no configuration
         }
         try {
             names.update(snapshot);

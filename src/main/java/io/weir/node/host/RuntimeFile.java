@@ -33,7 +33,7 @@ public enum RuntimeFile {
     RUNNING_REVISION("running-%1$08x", OwnFiles.FOR_GROUP, 256),
     /** If this file exists, the node is in standby. The file disappears at reboot. See {@link StandbyFile}. */
     STANDBY("standby-%1$08x", OwnFiles.FOR_ALL, 1),
-    /** Exists from a node's early cluster join until a start has succeeded. The file is empty. */
+    /** Exists from a node's early cluster join until a start succeeds, or until {@code weir detach}. The file is empty. */
     EARLY_JOIN("joining-%1$08x", OwnFiles.FOR_ALL, 1),
     /** The result of the last reload. */
     RELOAD("reload-%1$d", OwnFiles.FOR_OWNER, 64);

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Limits the harm of a start that fails after the node has joined its cluster early.
+ * Limits the harm of a start that fails after the node has joined its cluster.
  *
  * <p>To save time, a node joins and copies its peers' connections while the kernel verifies the BPF programs. If the
  * start then fails, the node sends no leave message, so that the peers report it as dead. Later starts join only after
@@ -23,13 +23,14 @@ public final class EarlyJoin {
     public EarlyJoin(Membership membership, Path pinPath) {
         this.membership = membership;
         this.marker = RuntimeFile.EARLY_JOIN.of(pinPath);
+        // Even a start that joins after the attach can still fail, for example if the admin API's port is in use.
+        membership.setAnnouncesLeave(false);
     }
 
     /** Runs {@code join}, unless an earlier start has joined early and then failed. */
     public void runIfAllowed(Runnable join) {
         if (!Files.exists(marker.path()) && marker.tryWrite(List.of(), "this node joins its cluster a little later")) {
-            membership.setAnnouncesLeave(false);
-            // A peer may send a newer revision, which this node must not apply before its own start has succeeded.
+            // A peer may send a newer revision, which this node must not apply before its programs are attached.
             membership.configs().holdFrames();
             join.run();
         }
