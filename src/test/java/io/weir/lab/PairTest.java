@@ -17,6 +17,7 @@ import io.weir.testing.Run;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -153,6 +154,8 @@ class PairTest {
     @Order(5)
     void detaching_the_vrrp_master_requires_the_force_option() {
         drill.startVrrp();
+        // A forced detach can reset a connection at one end only. A later test would wait in vain for the other end.
+        closeConnections();
         WeirBalancer weir = weir(Place.ONE);
         weir.stop();
         assertThat(weir.detach()).isEqualTo(1);
@@ -218,10 +221,14 @@ class PairTest {
      */
     private static void closeConnections() {
         drill.client().release();
-        Await.until(
-                "all connections are closed",
-                () -> Stream.of(Rack.CLIENT, Rack.BACKEND)
-                        .allMatch(role -> drill.rack().in(role, "ss -Htn").isBlank()));
+        Await.present(
+                () -> "all connections are closed; these are left:\n" + openSockets(),
+                Await.DEFAULT_TIMEOUT,
+                () -> Optional.of(openSockets()).filter(String::isBlank));
+    }
+
+    private static String openSockets() {
+        return drill.rack().in(Rack.CLIENT, "ss -Htno") + drill.rack().in(Rack.BACKEND, "ss -Htno");
     }
 
     /**
