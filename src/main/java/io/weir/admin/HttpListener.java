@@ -1,8 +1,15 @@
 package io.weir.admin;
 
 import com.fasterxml.jackson.databind.util.ClassUtil;
+import io.weir.model.AdminApi;
+import io.weir.model.ControlPlane;
 import io.weir.model.IpAddress;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.channels.UnsupportedAddressTypeException;
 import java.time.Duration;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpHeader;
@@ -27,6 +34,26 @@ public record HttpListener(String name, String configKey, IpAddress bind, int po
 
     private static final int MAX_HEADER_BYTES = 8 << 10;
     private static final Duration STOP_TIMEOUT = Duration.ofMillis(500);
+
+    public static HttpListener of(AdminApi settings) {
+        return new HttpListener("the admin API", ":admin-api", settings.bind(), settings.port());
+    }
+
+    public static HttpListener of(ControlPlane.Metrics settings) {
+        return new HttpListener("the metrics server", ":metrics", settings.bind(), settings.port());
+    }
+
+    /** Throws the same error as the server's start if the address cannot be bound. Does not accept connections. */
+    public void requireBindable() {
+        try (SocketChannel socket = SocketChannel.open()) {
+            socket.setOption(StandardSocketOptions.SO_REUSEADDR, true)
+                    .bind(new InetSocketAddress(bind.toInetAddress(), port));
+        } catch (IOException e) {
+            throw startFailure(e);
+        } catch (UnsupportedAddressTypeException e) {
+            throw startFailure(new IOException("this host has no IPv6"));
+        }
+    }
 
     public static QueuedThreadPool threadPool(String name, int maxThreads) {
         QueuedThreadPool threads = new QueuedThreadPool(maxThreads, 1);

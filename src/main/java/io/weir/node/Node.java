@@ -99,7 +99,7 @@ public final class Node implements AutoCloseable {
     private final AtomicBoolean closed = new AtomicBoolean();
 
     public static Node startEmbedded(Desired desired) {
-        Node node = start(desired, Optional.empty());
+        Node node = start(desired, Optional.empty(), () -> {});
         node.confirmStart();
         node.probes.awaitFirstChecks();
         node.clusterService.ifPresent(peers -> peers.setOutOfService(() -> false));
@@ -112,12 +112,15 @@ public final class Node implements AutoCloseable {
      * @param localConfig the local configuration. With {@code :revisions true}, the node takes its proxies from its
      *     stored copy of the cluster-wide configuration instead
      * @param file the file that the configuration was read from
+     * @param precondition may refuse the start. It runs when no other node uses the pin path, before any change to the
+     *     data path or the cluster
      */
-    public static Node start(Desired localConfig, Optional<Path> file) {
+    public static Node start(Desired localConfig, Optional<Path> file, Runnable precondition) {
         RunConditions.require(localConfig);
         PinLock pinLock = PinLock.acquire(localConfig.settings().pinPath());
         OpenResources resources = new OpenResources();
         try {
+            precondition.run();
             return new Node(localConfig, file, pinLock, resources);
         } catch (RuntimeException e) {
             try {

@@ -14,6 +14,8 @@ import io.weir.testing.Clang;
 import io.weir.testing.LabTest;
 import io.weir.testing.Run;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,6 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
@@ -102,6 +105,48 @@ class BadStartTest {
                 .contains(mode == XdpMode.GENERIC ? "generic" : "driver");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        ":admin-api, 127.0.0.1, the admin API cannot listen on 127.0.0.1:7070: Address already in use",
+        ":metrics, 127.0.0.1, the metrics server cannot listen on 127.0.0.1:7070: Address already in use",
+        ":metrics, 198.51.100.9, the metrics server cannot listen on 198.51.100.9:7070: Cannot assign requested address"
+    })
+    void a_restart_that_cannot_listen_keeps_the_running_programs(String server, String address, String error)
+            throws IOException {
+        Program first = weir.launch(configWith(""));
+        first.awaitLine(line -> line.contains(" ready: "));
+        first.stop();
+        List<String> attached = KernelNetworkState.of(site.balancer());
+        Path accessLog = site.lab().file("access" + testCount + ".log");
+        String settings = "%s {:enabled true :bind \"%s\" :port 7070} :access-log {:enabled true :path \"%s\"}";
+
+        try (ServerSocket _ = site.balancer().in(() -> new ServerSocket(7070, 1, InetAddress.ofLiteral("127.0.0.1")))) {
+            assertRefused(
+                    weir.launch(configWith(settings.formatted(server, address, accessLog)))
+                            .awaitExit(),
+                    1,
+                    error);
+
+            assertThat(KernelNetworkState.of(site.balancer())).containsExactlyElementsOf(attached);
+            assertThat(accessLog).doesNotExist();
+        } finally {
+            weir.detach();
+        }
+    }
+
+    @Test
+    void a_second_node_reports_the_first_node_instead_of_its_busy_admin_port() {
+        String config = configWith(":admin-api {:enabled true}");
+        Program first = weir.launch(config);
+        first.awaitLine(line -> line.contains(" ready: "));
+        try {
+            assertRefused(weir.launch(config).awaitExit(), 1, "another weir runs on " + weir.pinPath());
+        } finally {
+            first.stop();
+            weir.detach();
+        }
+    }
+
     /** A start that is interrupted cleans up in the same way. */
     @Test
     void an_interrupted_thread_still_removes_the_data_path() throws Exception {
@@ -171,6 +216,13 @@ class BadStartTest {
         assertRefused(
                 weir.launch(ConfigText.of(desired)).awaitExit(), 2, "proxies[0].listen", "proxies[1].listen", "twice");
         assertHostUnchanged();
+    }
+
+    private String configWith(String settings) {
+        return """
+                {:proxies [{:name "web" :listen {:interfaces ["front"] :port 80} :default-target "192.0.2.99:80"}]
+                 :settings {:pin-path "%s" %s}}
+                """.formatted(weir.pinPath(), settings);
     }
 
     private Path writeConfig(Desired desired) {

@@ -92,6 +92,21 @@ class FailedJoinTest {
     }
 
     @Test
+    void a_node_whose_admin_port_is_in_use_neither_joins_nor_stores_a_revision() throws IOException {
+        Program masterNode = awaitReady(launch(master, 1, true));
+
+        try (ServerSocket _ = standbyHost.in(() -> new ServerSocket(8081, 1, InetAddress.ofLiteral("127.0.0.1")))) {
+            BadStartTest.assertRefused(launch(standby, 2, true).awaitExit(), 1, "127.0.0.1:8081");
+        }
+
+        assertThat(masterNode.errors()).noneMatch(line -> line.contains("lb2"));
+        assertThat(RuntimeFile.EARLY_JOIN.path(standby.pinPath())).doesNotExist();
+        launch(standby, 2, true).awaitLine(line -> line.contains("this node has no stored revisions"));
+        masterNode.awaitLine(line -> line.contains("lb2 at 192.0.2.2:7946 joined"));
+        assertThat(masterNode.errors()).anyMatch(line -> line.contains("lb2"));
+    }
+
+    @Test
     void a_node_that_fails_again_and_again_does_not_block_the_masters_drains() throws IOException {
         awaitReady(launch(master, 1, false));
         attachForeignXdpProgram();
@@ -105,10 +120,10 @@ class FailedJoinTest {
         drain.awaitSuccess();
     }
 
-    /** With a busy admin port, the second attempt joins after the attach, and fails only then. */
-    @ParameterizedTest(name = "the admin port is in use: {0}")
+    /** If two servers share a port, the second attempt joins after the attach, and fails only then. */
+    @ParameterizedTest(name = "the metrics server has the cluster port: {0}")
     @ValueSource(booleans = {false, true})
-    void a_failed_start_does_not_clear_the_dead_peer_alert(boolean isAdminPortBusy) throws IOException {
+    void a_failed_start_does_not_clear_the_dead_peer_alert(boolean sharesPort) throws IOException {
         Program masterNode = awaitReady(launch(master, 1, false));
         Program standbyNode = awaitReady(launch(standby, 2, false));
         masterNode.awaitLine(line -> line.contains("lb2 at 192.0.2.2:7946 joined"));
@@ -116,10 +131,12 @@ class FailedJoinTest {
         standby.detach();
         masterNode.awaitLine(line -> line.contains("outage peer_dead"));
 
-        if (isAdminPortBusy) {
-            lab.autoClose(standbyHost.in(() -> new ServerSocket(8081, 1, InetAddress.ofLiteral("127.0.0.1"))));
+        if (sharesPort) {
             for (int attempt = 0; attempt < 2; attempt++) {
-                BadStartTest.assertRefused(launch(standby, 2, false).awaitExit(), 1, "8081");
+                Program.Exit exit = launch(standby, 2, ":metrics {:enabled true :bind \"192.0.2.2\" :port 7946}")
+                        .awaitExit();
+                BadStartTest.assertRefused(exit, 1, "the metrics server cannot listen on 192.0.2.2:7946");
+                assertThat(exit.toString()).contains("attached to eth0");
             }
         } else {
             attachForeignXdpProgram();
@@ -184,12 +201,16 @@ class FailedJoinTest {
     }
 
     private Program launch(Weir weir, int number, boolean hasRevisions) {
+        return launch(weir, number, ":revisions " + hasRevisions);
+    }
+
+    private Program launch(Weir weir, int number, String settings) {
         return weir.launch("""
                 {:proxies [{:name "web" :mode :full-nat :listen {:interfaces ["eth0"] :address "%s" :port 80}
                             :default-target "192.0.2.21:80"}]
-                 :settings {:pin-path "%s" :xdp-mode :generic :revisions %s :admin-api {:enabled true}
+                 :settings {:pin-path "%s" :xdp-mode :generic %s :admin-api {:enabled true}
                             :cluster {:enabled true :node-id "lb%d" :bind-address "192.0.2.%4$d" :seeds ["192.0.2.%d:7946"]
                                       :keyring-file "%s"}}}
-                """.formatted(VIP, weir.pinPath(), hasRevisions, number, 3 - number, lab.file("keyring")));
+                """.formatted(VIP, weir.pinPath(), settings, number, 3 - number, lab.file("keyring")));
     }
 }

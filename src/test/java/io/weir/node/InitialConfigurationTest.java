@@ -14,22 +14,26 @@ import io.weir.engine.image.TargetCounters;
 import io.weir.engine.image.Write;
 import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
+import io.weir.lab.Await;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import io.weir.node.checks.TargetProbes;
 import io.weir.node.discovery.NoSources;
 import io.weir.node.operations.EngineOperations;
+import io.weir.node.operations.PendingApply;
 import io.weir.policy.HealthTrack;
 import io.weir.probe.DsrCheckRouter;
 import io.weir.testing.MemoryDataplane;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -38,7 +42,8 @@ import org.junit.jupiter.api.Test;
 class InitialConfigurationTest {
 
     /** Completes with true if the kernel accepts the programs. */
-    private final CompletableFuture<Boolean> verifier = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> verifier =
+            new CompletableFuture<Boolean>().orTimeout(30, TimeUnit.SECONDS);
 
     private final MemoryDataplane dataplane = new MemoryDataplane();
     private final Engine engine = new Engine(dataplane, (CountedFlows) _ -> 0, TargetCounters.NONE, Outbox.NONE);
@@ -108,11 +113,38 @@ class InitialConfigurationTest {
                 .hasMessage("cannot listen on eth77: there is no interface of this name");
     }
 
-    /** Starts with one proxy. The verifier finishes after the task, and accepts the programs unless the task objects. */
+    @Test
+    void the_task_is_skipped_if_only_the_reply_interface_can_be_attached() {
+        // The attach waits until the start has decided against the task, or until the task has failed the test.
+        Thread starter = Thread.currentThread();
+        dataplane.failsWrite = write -> {
+            if (write instanceof Write.Attach) {
+                Await.until("the start waits for the attach", () -> verifier.isDone() || awaitsAttach(starter));
+                verifier.complete(true);
+            }
+            return false;
+        };
+
+        assertThatThrownBy(() -> apply("eth77", ":reply-interfaces [\"eth0\"]", () -> fail("the task must not run")))
+                .hasMessage("cannot listen on eth77: there is no interface of this name");
+        assertThat(dataplane.writes).anyMatch(Write.Attach.class::isInstance);
+    }
+
+    private static boolean awaitsAttach(Thread thread) {
+        return Arrays.stream(thread.getStackTrace())
+                .anyMatch(frame -> frame.getClassName().equals(PendingApply.class.getName())
+                        && frame.getMethodName().equals("await"));
+    }
+
     private void apply(String interfaceName, Runnable duringVerification) {
+        apply(interfaceName, "", duringVerification);
+    }
+
+    /** Starts with one proxy. The verifier finishes after the task, and accepts the programs unless the task objects. */
+    private void apply(String interfaceName, String settings, Runnable duringVerification) {
         Desired desired = ConfigFile.parse("""
                 {:proxies [{:name "web" :listen {:interfaces ["%s"] :port 80} :default-target "%s"}]
-                 :settings {:health-check-enabled true}}""".formatted(interfaceName, target), "config.edn");
+                 :settings {:health-check-enabled true %s}}""".formatted(interfaceName, target, settings), "config.edn");
         probes.start(desired, Set.of());
         initial.apply(desired, () -> {
             try {

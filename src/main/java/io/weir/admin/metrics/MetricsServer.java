@@ -30,7 +30,7 @@ public final class MetricsServer implements AutoCloseable {
     private final String url;
 
     MetricsServer(ControlPlane.Metrics settings, Metrics metrics, Duration timeout) {
-        HttpListener listener = new HttpListener("the metrics server", ":metrics", settings.bind(), settings.port());
+        HttpListener listener = HttpListener.of(settings);
         QueuedThreadPool threads = HttpListener.threadPool("weir-metrics", THREADS);
         threads.setReservedThreads(0);
         server = new Server(threads, new ScheduledExecutorScheduler("weir-metrics-timer", true), null);

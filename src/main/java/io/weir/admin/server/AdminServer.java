@@ -63,7 +63,7 @@ public final class AdminServer implements AutoCloseable {
         this.events = new EventStreams(node);
         this.authenticator =
                 new Authenticator(Authenticator.Policy.of(settings), node.isLocalAddress(), node.refused());
-        this.listener = new HttpListener("the admin API", ":admin-api", settings.bind(), settings.port());
+        this.listener = HttpListener.of(settings);
         this.tls = settings.tls().map(files -> {
             SslContextFactory.Server factory = new SslContextFactory.Server();
             factory.setSslContext(TlsFiles.context(files));

@@ -27,6 +27,7 @@ import io.weir.engine.plan.TrialPlan;
 import io.weir.linux.PermissionAdvice;
 import io.weir.model.AdminApi;
 import io.weir.model.Cluster;
+import io.weir.model.ControlPlane;
 import io.weir.model.Desired;
 import io.weir.model.NodeLocation;
 import io.weir.model.Settings;
@@ -40,6 +41,7 @@ import io.weir.node.host.HostProblems;
 import io.weir.node.host.WarmUp;
 import io.weir.node.peers.ClusterService;
 import io.weir.node.peers.StoredRevisions;
+import io.weir.node.reload.ManagementServers;
 import io.weir.node.reload.NodeFile;
 import io.weir.node.reload.NodeRecord;
 import io.weir.node.reload.ReloadForecast;
@@ -271,7 +273,9 @@ public final class LocalServices implements CommandServices {
     /** Starts the node. If a host name does not resolve, the error names its line in the configuration file. */
     private static Node startNode(RunRequest request) {
         try {
-            return Node.start(request.desired(), request.file());
+            // The servers start last. By then, the node has replaced the BPF programs and may have stored a revision.
+            ControlPlane control = request.desired().settings().control();
+            return Node.start(request.desired(), request.file(), () -> ManagementServers.requireBindable(control));
         } catch (RefusedException e) {
             Optional<Path> input = request.file().filter(Files::isRegularFile); // a pipe cannot be read twice
             if (e.hosts().isEmpty() || input.isEmpty()) {

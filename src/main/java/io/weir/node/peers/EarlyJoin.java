@@ -23,7 +23,7 @@ public final class EarlyJoin {
     public EarlyJoin(Membership membership, Path pinPath) {
         this.membership = membership;
         this.marker = RuntimeFile.EARLY_JOIN.of(pinPath);
-        // Even a start that joins after the attach can still fail, for example if the admin API's port is in use.
+        // Even a start that joins after the attach can still fail, for example if two of its servers share a port.
         membership.setAnnouncesLeave(false);
     }
 

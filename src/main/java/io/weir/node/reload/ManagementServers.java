@@ -1,5 +1,6 @@
 package io.weir.node.reload;
 
+import io.weir.admin.HttpListener;
 import io.weir.admin.metrics.MetricsServer;
 import io.weir.admin.server.AdminServer;
 import io.weir.model.AdminApi;
@@ -24,6 +25,16 @@ public final class ManagementServers implements AutoCloseable {
             Function<AdminApi, AdminServer> startAdmin, Function<Metrics, MetricsServer> startMetrics) {
         this.startAdmin = startAdmin;
         this.startMetrics = startMetrics;
+    }
+
+    /** @throws IllegalStateException if an enabled server's port is in use, or if this host lacks its address */
+    public static void requireBindable(ControlPlane settings) {
+        if (settings.adminApi().enabled()) {
+            HttpListener.of(settings.adminApi()).requireBindable();
+        }
+        if (settings.metrics().enabled()) {
+            HttpListener.of(settings.metrics()).requireBindable();
+        }
     }
 
     /** @throws IllegalStateException if a port is in use or a file is unusable; both servers are then stopped */
