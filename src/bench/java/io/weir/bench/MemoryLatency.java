@@ -6,14 +6,10 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.weir.linux.NativeFunction;
-import io.weir.linux.bpf.BpfMap;
-import io.weir.linux.bpf.MappedArray;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
-import java.util.Arrays;
-import java.util.Random;
 
 /**
  * The latency of one read from main memory. Benchmarks use it as a unit of time.
@@ -49,7 +45,7 @@ record MemoryLatency(double nanos, boolean hugePages) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment memory = arena.allocate((long) LINES * LINE_BYTES, HUGE_PAGE_BYTES);
             for (long line = 0; line < LINES; line++) {
-                long next = successor(line, LINES);
+                long next = successor(line);
                 memory.set(JAVA_LONG, line * LINE_BYTES, next * LINE_BYTES);
             }
             boolean hugePages = MADVISE.callErrno(memory, memory.byteSize(), MADV_COLLAPSE) == 0;
@@ -57,32 +53,9 @@ record MemoryLatency(double nanos, boolean hugePages) {
         }
     }
 
-    /**
-     * Measures one random read from a BPF array, in nanoseconds. BPF maps do not use huge pages, so the time includes
-     * TLB misses.
-     *
-     * @param records how many cache lines to visit; must be a power of two
-     */
-    static double bpfArrayReadNanos(int bytes, int records) {
-        int spacing = bytes / LINE_BYTES / records;
-        Random random = new Random(1);
-        long[] offsets = new long[records];
-        Arrays.setAll(offsets, n -> n == 0 ? 0 : ((long) n * spacing + random.nextInt(spacing)) * LINE_BYTES);
-        try (BpfMap map = BpfMap.innerArray("latency", LINE_BYTES, bytes / LINE_BYTES);
-                MappedArray array = map.map()) {
-            MemorySegment memory = array.values(array.entries());
-            for (int n = 0; n < records; n++) {
-                memory.set(JAVA_LONG, offsets[n], offsets[successor(n, records)]);
-            }
-            return nanosPerRead(memory);
-        }
-    }
-
-    /**
-     * Returns the next index in a pseudo-random order, to defeat CPU prefetching. {@code count} must be a power of two.
-     */
-    private static int successor(long number, int count) {
-        return (int) ((number * 1_664_525 + 1_013_904_223) % count);
+    /** Returns the next line in a pseudo-random order, to defeat CPU prefetching. */
+    private static int successor(long number) {
+        return (int) ((number * 1_664_525 + 1_013_904_223) % LINES);
     }
 
     private static double nanosPerRead(MemorySegment memory) {

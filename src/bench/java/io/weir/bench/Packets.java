@@ -1,10 +1,9 @@
 package io.weir.bench;
 
-import io.weir.dataplane.abi.FlowAbi;
-import io.weir.dataplane.abi.Sizes;
 import io.weir.model.Flow;
 import io.weir.model.Settings;
 import io.weir.stats.Reason;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +44,8 @@ final class Packets implements Part {
     @Override
     public String description() {
         return "ns a packet by BPF_PROG_TEST_RUN; the header is restored, a random flow picked and the program tail-called; the"
-                + " cost of a program that does nothing is subtracted. Tables for " + CONNECTIONS + " connections.";
+                + " cost of a program that does nothing is subtracted. Tables for " + CONNECTIONS
+                + " connections. The programs 'limit' only read the flow's record and change the packet; in a handshake, they also lock the record and route the SYN-ACK.";
     }
 
     @Override
@@ -59,7 +59,8 @@ final class Packets implements Part {
     }
 
     private void measure(Router router, Effort effort, Consumer<Row> rows) {
-        try (Driver driver = new Driver()) {
+        try (Driver driver = new Driver();
+                MachineLimit _ = new MachineLimit(driver, CONNECTIONS)) {
             WeirTables.Topology wire = router.linkInfo(driver);
             InterleavedRunner runner = new InterleavedRunner(driver, effort);
             try (Contenders contenders = new Contenders(driver, wire, CONNECTIONS)) {
@@ -71,7 +72,6 @@ final class Packets implements Part {
                     FlowTable v6 = contenders.table(Addresses.V6)) {
                 contenders.installFlows();
                 measureEstablished(rows, runner, contenders, v4, v6);
-                memoryLatency(rows);
                 measureSynFlood(rows, runner, CONNECTIONS);
             }
             measureSniAndStats(rows, runner, driver, wire, Addresses.V4);
@@ -120,7 +120,9 @@ final class Packets implements Part {
     private void measureNewConnections(Consumer<Row> rows, InterleavedRunner runner, Contenders contenders) {
         Row row = runner.measure("SYN of a new connection", newConnections(Packets::synOnly), XDP_REDIRECT);
         rows.accept(row.withGoal(Goal.atMost("weir v4 / prototype", row.ratio("weir v4", "prototype v4"), 1)));
-        Row perPacket = runner.measure("handshake", newConnections(Packets::handshake), XDP_REDIRECT);
+        Map<String, InterleavedRunner.Variant> handshakes = new HashMap<>(newConnections(Packets::handshake));
+        handshakes.put("limit v4", newConnections(Addresses.V4, MachineLimit.HANDSHAKE_V4, Packets::handshake));
+        Row perPacket = runner.measure("handshake", handshakes, XDP_REDIRECT);
         Map<String, Samples> perHandshake = new LinkedHashMap<>();
         perPacket
                 .values()
@@ -129,6 +131,7 @@ final class Packets implements Part {
         Row handshake = Row.of("SYN, SYN-ACK and ACK together", perPacket.unit(), perHandshake)
                 .withNote("the prototype makes both its entries with the SYN");
         rows.accept(handshake
+                .withNote(ratioToLimit(handshake, "v4"))
                 .withGoal(Goal.atMost("v4 / prototype", handshake.ratio("weir v4", "prototype v4"), 1.4))
                 .withGoal(Goal.atMost("v6 / prototype", handshake.ratio("weir v6", "prototype v4"), 1.58)));
         // Allow HALF_OPEN_EVICTED, because this benchmark fills the flow table with unanswered SYNs. The cost of
@@ -196,7 +199,7 @@ final class Packets implements Part {
             Consumer<Row> rows, InterleavedRunner runner, Contenders contenders, FlowTable v4, FlowTable v6) {
         for (Direction direction : Direction.values()) {
             for (int flows : FLOWS) {
-                Map<String, InterleavedRunner.Variant> variants = Map.of(
+                Map<String, InterleavedRunner.Variant> variants = new HashMap<>(Map.of(
                         "prototype v4",
                                 establishedVariant(
                                         Addresses.V4,
@@ -217,9 +220,17 @@ final class Packets implements Part {
                                         Contenders.weirIndex(Addresses.V6),
                                         direction,
                                         flows,
-                                        () -> v6.age(Addresses.V6)));
+                                        () -> v6.age(Addresses.V6))));
+                boolean isBoundByMemory = direction == Direction.TO_TARGET && flows > 1 << 10;
+                if (isBoundByMemory) {
+                    variants.put("limit v4", limitVariant(Addresses.V4, MachineLimit.ESTABLISHED_V4, flows));
+                    variants.put("limit v6", limitVariant(Addresses.V6, MachineLimit.ESTABLISHED_V6, flows));
+                }
                 String name = "established, " + direction.label + ", " + flows + (flows == 1 ? " flow" : " flows");
                 Row row = runner.measure(name, variants, XDP_REDIRECT);
+                if (isBoundByMemory) {
+                    row = row.withNote(ratioToLimit(row, "v4")).withNote(ratioToLimit(row, "v6"));
+                }
                 if (direction == Direction.TO_TARGET || (direction == Direction.BOTH && flows > 1 << 10)) {
                     double maxRatio = direction == Direction.BOTH ? 0.4 : flows > 1 << 10 ? 0.5 : 0.6;
                     row = row.withGoal(
@@ -290,13 +301,13 @@ final class Packets implements Part {
                 0);
     }
 
-    /** Measures the memory latency of a random read from a BPF array that is as large as the flow table. */
-    private static void memoryLatency(Consumer<Row> rows) {
-        int tableBytes = new Sizes(CONNECTIONS).buckets() * FlowAbi.FlowBucket.LAYOUT.size();
-        for (int flows : FLOWS.subList(1, FLOWS.size())) {
-            Samples nanos = new Samples(MemoryLatency.bpfArrayReadNanos(tableBytes, flows));
-            rows.accept(Row.of("one memory read among " + flows + " records", "ns", Map.of("BPF array", nanos)));
-        }
+    private static InterleavedRunner.Variant limitVariant(Addresses addresses, int program, int flows) {
+        return establishedVariant(addresses, program, Direction.TO_TARGET, flows, () -> {});
+    }
+
+    /** Describes how close Weir is to {@link MachineLimit}. {@code family} is "v4" or "v6". */
+    private static String ratioToLimit(Row row, String family) {
+        return "weir / limit, " + family + ": " + Numbers.format(row.ratio("weir " + family, "limit " + family));
     }
 
     /** Measures a SYN flood. This must run last, because the flood evicts the baseline program's established flows. */
