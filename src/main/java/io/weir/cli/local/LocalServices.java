@@ -21,13 +21,15 @@ import io.weir.config.StoredList;
 import io.weir.config.keys.ClusterKeys;
 import io.weir.config.setup.Network;
 import io.weir.dataplane.TrialLoad;
+import io.weir.dataplane.host.HostRecord;
+import io.weir.dataplane.host.OwnedInterfaces;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Scheduler;
 import io.weir.engine.plan.TrialPlan;
 import io.weir.linux.PermissionAdvice;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.AdminApi;
 import io.weir.model.Cluster;
-import io.weir.model.ControlPlane;
 import io.weir.model.Desired;
 import io.weir.model.NodeLocation;
 import io.weir.model.Settings;
@@ -37,6 +39,7 @@ import io.weir.node.Node;
 import io.weir.node.RunRequest;
 import io.weir.node.host.CarrierThreadWatch;
 import io.weir.node.host.Finding;
+import io.weir.node.host.HostListeners;
 import io.weir.node.host.HostProblems;
 import io.weir.node.host.WarmUp;
 import io.weir.node.peers.ClusterService;
@@ -273,9 +276,7 @@ public final class LocalServices implements CommandServices {
     /** Starts the node. If a host name does not resolve, the error names its line in the configuration file. */
     private static Node startNode(RunRequest request) {
         try {
-            // The servers start last. By then, the node has replaced the BPF programs and may have stored a revision.
-            ControlPlane control = request.desired().settings().control();
-            return Node.start(request.desired(), request.file(), () -> ManagementServers.requireBindable(control));
+            return Node.start(request.desired(), request.file(), () -> requireManagementPorts(request.desired()));
         } catch (RefusedException e) {
             Optional<Path> input = request.file().filter(Files::isRegularFile); // a pipe cannot be read twice
             if (e.hosts().isEmpty() || input.isEmpty()) {
@@ -293,6 +294,25 @@ public final class LocalServices implements CommandServices {
                     ? e
                     : new CommandFailure(
                             Failures.exitCode(e), file.wrong(errors).lines());
+        }
+    }
+
+    /**
+     * Checks the ports of the admin API and the metrics server early. These servers start last, when the node has
+     * replaced the BPF programs and may have stored a revision.
+     */
+    private static void requireManagementPorts(Desired desired) {
+        try {
+            ManagementServers.requireBindable(desired.settings().control());
+        } catch (IllegalStateException unbindable) {
+            // Another node may have both the port and an interface. Report the interface, because changing the port
+            // would not be enough.
+            OwnedInterfaces owned =
+                    new OwnedInterfaces(new HostRecord(desired.settings().pinPath()));
+            for (String name : HostListeners.interfaces(desired)) {
+                NetworkInterfaces.index(name).ifPresent(index -> owned.requireUnclaimed(name, index));
+            }
+            throw unbindable;
         }
     }
 

@@ -20,19 +20,24 @@ public record OwnedInterfaces(HostRecord record) {
 
     public void claim(String name, int index) {
         HostRecord.withHostLock(() -> {
-            for (HostRecord other : record.others()) {
-                if (owns(other, name, index)) {
-                    Path pinPath = other.pins().root();
-                    throw new DataplaneException(
-                            "interface " + name + " is held by the data path under " + pinPath
-                                    + ": remove it from one of the two configurations, or detach that data path"
-                                    + " (weir detach --pin-path " + pinPath + ")",
-                            Errno.EBUSY);
-                }
-            }
+            requireUnclaimed(name, index);
             markOwned(name, index);
             return true;
         });
+    }
+
+    /** @throws DataplaneException if another data path has claimed the interface */
+    public void requireUnclaimed(String name, int index) {
+        for (HostRecord other : record.others()) {
+            if (owns(other, name, index)) {
+                Path pinPath = other.pins().root();
+                throw new DataplaneException(
+                        "interface " + name + " is held by the data path under " + pinPath
+                                + ": remove it from one of the two configurations, or detach that data path"
+                                + " (weir detach --pin-path " + pinPath + ")",
+                        Errno.EBUSY);
+            }
+        }
     }
 
     public void markOwned(String name, int index) {
