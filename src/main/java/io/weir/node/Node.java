@@ -35,6 +35,7 @@ import io.weir.node.host.HostListeners;
 import io.weir.node.host.HostView;
 import io.weir.node.host.HostWatch;
 import io.weir.node.host.InferredRoles;
+import io.weir.node.host.NeighbourSolicitations;
 import io.weir.node.host.NextHopWatch;
 import io.weir.node.host.OpenResources;
 import io.weir.node.host.PinLock;
@@ -258,7 +259,10 @@ public final class Node implements AutoCloseable {
                 desired.proxies().stream().flatMap(Proxy::fixedEndpoints).collect(Collectors.toUnmodifiableSet());
         return resources
                 .add(new HostWatch(engine, new HostView(), onChange), HostWatch::close)
-                .onAddressChange(dataplane::writeOwnAddresses)
+                .onAddressChange(() -> {
+                    dataplane.writeOwnAddresses();
+                    NeighbourSolicitations.repeatUnanswered();
+                })
                 .start(fixedTargets);
     }
 

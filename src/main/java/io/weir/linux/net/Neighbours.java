@@ -34,6 +34,7 @@ public final class Neighbours implements AutoCloseable {
     private static final int NTF_EXT_LEARNED = 1 << 4;
     private static final int NTF_EXT_MANAGED = 1;
 
+    private static final int NUD_NONE = 0;
     private static final int NUD_INCOMPLETE = 0x01;
     private static final int NUD_REACHABLE = 0x02;
     private static final int NUD_STALE = 0x04;
@@ -56,6 +57,8 @@ public final class Neighbours implements AutoCloseable {
      * @param isManaged whether the kernel keeps the entry resolved by itself
      * @param isStatic whether the kernel never resolves the entry, because it is permanent or the link has no ARP
      * @param isLearned whether a program maintains the entry (NTF_EXT_LEARNED)
+     * @param isUnresolved whether resolution is still in progress, or has failed
+     * @param isIncomplete whether resolution is still in progress
      * @param ageSeconds seconds since the MAC address was confirmed; empty unless the entry is reachable
      */
     public record Entry(
@@ -67,6 +70,7 @@ public final class Neighbours implements AutoCloseable {
             boolean isStatic,
             boolean isLearned,
             boolean isUnresolved,
+            boolean isIncomplete,
             OptionalInt ageSeconds) {}
 
     public List<Entry> all() {
@@ -93,6 +97,7 @@ public final class Neighbours implements AutoCloseable {
                 (state & (NUD_PERMANENT | NUD_NOARP)) != 0,
                 (message.body().get(10) & NTF_EXT_LEARNED) != 0,
                 (state & (NUD_INCOMPLETE | NUD_FAILED)) != 0,
+                (state & NUD_INCOMPLETE) != 0,
                 (state & NUD_REACHABLE) != 0 && attributes.has(NDA_CACHEINFO)
                         ? OptionalInt.of(attributes.getInt(NDA_CACHEINFO) / USER_HZ)
                         : OptionalInt.empty());
@@ -104,6 +109,17 @@ public final class Neighbours implements AutoCloseable {
      */
     public void resolve(int interfaceIndex, byte[] address) {
         socket.change("probing a neighbour", RTM_NEWNEIGH, NLM_F_CREATE, entry(interfaceIndex, address, 0, NTF_USE, 0));
+    }
+
+    /**
+     * Repeats the request of an incomplete entry now, instead of after the kernel's retransmission time. Packets that
+     * wait for the neighbour stay queued. Has the side effects of {@link #resolve}.
+     */
+    public void restartResolution(int interfaceIndex, byte[] address) {
+        // The kernel ignores resolve() for an incomplete entry, and deleting the entry would drop the queued packets.
+        NetlinkBody reset = entry(interfaceIndex, address, NUD_NONE, 0, 0);
+        socket.change("resetting a neighbour", RTM_NEWNEIGH, NLM_F_CREATE, reset);
+        resolve(interfaceIndex, address);
     }
 
     /**
