@@ -26,6 +26,15 @@ static __always_inline void prefetch_home_bucket(const struct flow_entry *entry)
 		bucket_prefetch_pair(bucket, entry->home.way);
 }
 
+/*
+ * Whether to delay the prefetch of a new flow's bucket, because the node may use full NAT or stored persistence. Each
+ * reads another large table, and the CPU overlaps two cache misses only if few instructions lie between them.
+ */
+static __always_inline bool prefetches_late(const struct settings *settings)
+{
+	return settings->port_sets | settings->proxy_options;
+}
+
 /* Prefetches the new flow's bucket. In full NAT, choose_first_port() does this instead. */
 static __always_inline void prefetch_for_insert(const struct flow_entry *entry, const struct service *service)
 {

@@ -111,20 +111,18 @@ __noinline int create_flow(hook_context *context, __u32 family)
 		return SLOW_PATH;
 	entry = &scratch->entry;
 	packet = &scratch->packet;
-	/*
-	 * Prefetch the flow's bucket. Full NAT does this later, so that the miss overlaps with that of the port index.
-	 * So on a node that uses full NAT, find the listener first; see prefetch_for_insert().
-	 */
-	if (!settings->port_sets)
+	if (!prefetches_late(settings))
 		prefetch_home_bucket(entry);
 	service = listener_find(packet);
 	if (!service || !mode_allows_fast_path(service) || service->flags & SERVICE_PER_DATAGRAM)
 		return SLOW_PATH;
-	if (settings->port_sets)
-		prefetch_for_insert(entry, service);
 	if (is_multicast(context, packet) ||
 	    (service->flags & SERVICE_DSR && is_for_own_server_inline(context, packet)) ||
-	    select_target(packet, service, settings, &scratch->choice, &index))
+	    admit_and_hash(packet, service, settings, &scratch->choice))
+		return SLOW_PATH;
+	if (prefetches_late(settings))
+		prefetch_for_insert(entry, service);
+	if (select_from_slot(packet, service, settings, &scratch->choice, &index))
 		return SLOW_PATH;
 	target = target_at(index);
 	counters = reachable_target(packet, index, settings);

@@ -151,20 +151,24 @@ __noinline int pool_commit(struct packet *packet, struct service *service, struc
 	return 0;
 }
 
-/* Writes the index of a new flow's target to *target, or returns the reason why there is none. */
-static __always_inline enum reason select_target(const struct packet *packet, const struct service *service,
-						 const struct settings *settings, struct choice *choice, __u32 *target)
+/* The first step of select_target(): applies the access lists, and stores the client's Maglev slot in *choice. */
+static __always_inline enum reason admit_and_hash(const struct packet *packet, const struct service *service,
+						  const struct settings *settings, struct choice *choice)
 {
-	enum reason reason;
-	int index;
-
 	/* With SNI routing, answer_syn() has already admitted the client, whose connection is established by now. */
 	if (service->flags & SERVICE_MAY_DENY && !hook_made_syn() &&
 	    is_denied((struct packet *)packet, (struct service *)service))
 		return REASON_DENIED;
-	reason = select_slot(packet, service, settings, choice);
-	if (reason)
-		return reason;
+	return select_slot(packet, service, settings, choice);
+}
+
+/* The second step of select_target(): applies session persistence, the balancing algorithm and connection limits. */
+static __always_inline enum reason select_from_slot(const struct packet *packet, const struct service *service,
+						    const struct settings *settings, struct choice *choice,
+						    __u32 *target)
+{
+	int index;
+
 	if (!is_pooled(service, settings)) {
 		*target = index = slot_target(choice->slice.offset + choice->slot);
 		return index < 0 ? REASON_NO_TARGET : REASON_NONE;
@@ -176,6 +180,14 @@ static __always_inline enum reason select_target(const struct packet *packet, co
 		index = pool_select((struct packet *)packet, (struct service *)service, choice, index);
 	*target = index;
 	return index < 0 ? -index : REASON_NONE;
+}
+
+/* Writes the index of a new flow's target to *target, or returns the reason why there is none. */
+static __always_inline enum reason select_target(const struct packet *packet, const struct service *service,
+						 const struct settings *settings, struct choice *choice, __u32 *target)
+{
+	return admit_and_hash(packet, service, settings, choice) ?:
+		       select_from_slot(packet, service, settings, choice, target);
 }
 
 #endif

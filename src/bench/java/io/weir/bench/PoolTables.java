@@ -132,6 +132,9 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
             MemorySegment options = ServiceAbi.Service.OPTIONS.slice(service, 0);
             PoolAbi.ProxyOptions.PERSISTENCE_TIMEOUT_SEC.set(options, PERSISTENCE_SECONDS);
             PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.set(options, 0, Integer.SIZE);
+            try (MappedArray settings = tables.map(MapShape.SETTINGS).map()) {
+                settings.writeInt(0, NodeAbi.Settings.PROXY_OPTIONS.offset(), 1); // as a node with this listener does
+            }
         }
         tables.writeService(ADDRESSES, WeirTables.TCP, service);
     }
