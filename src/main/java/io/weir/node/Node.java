@@ -259,10 +259,8 @@ public final class Node implements AutoCloseable {
                 desired.proxies().stream().flatMap(Proxy::fixedEndpoints).collect(Collectors.toUnmodifiableSet());
         return resources
                 .add(new HostWatch(engine, new HostView(), onChange), HostWatch::close)
-                .onAddressChange(() -> {
-                    dataplane.writeOwnAddresses();
-                    NeighbourSolicitations.repeatUnanswered();
-                })
+                .onAddressChange(dataplane::writeOwnAddresses)
+                .onIpv6AddressChange(NeighbourSolicitations::repeatUnanswered)
                 .start(fixedTargets);
     }
 

@@ -23,8 +23,11 @@ public final class NetworkChanges implements AutoCloseable {
     private static final int SO_RCVBUF = 8;
     private static final int RECEIVE_BYTES = 1 << 20;
 
+    /** The netlink multicast group RTMGRP_IPV6_IFADDR. */
+    public static final int IPV6_ADDRESSES = 0x100;
+
     /** The netlink multicast groups RTMGRP_IPV4_IFADDR and IPV6_IFADDR. */
-    public static final int ADDRESSES = 0x10 | 0x100;
+    public static final int ADDRESSES = 0x10 | IPV6_ADDRESSES;
 
     /** The netlink multicast groups RTMGRP_LINK, IPV4_ROUTE and IPV6_ROUTE. */
     public static final int LINKS_AND_ROUTES = 0x1 | 0x40 | 0x400;

@@ -53,6 +53,7 @@ public final class HostWatch implements AutoCloseable {
     private final Consumer<Set<Endpoint>> onReport;
     private final NetworkChanges changes = new NetworkChanges(NetworkChanges.ALL);
     private final NetworkChanges addressChanges = new NetworkChanges(NetworkChanges.ADDRESSES);
+    private final NetworkChanges ipv6AddressChanges = new NetworkChanges(NetworkChanges.IPV6_ADDRESSES);
     private final NetworkChanges routeChanges = new NetworkChanges(NetworkChanges.LINKS_AND_ROUTES);
     private final Scheduler scheduler = new Scheduler();
     private volatile Set<Endpoint> reportedTargets = Set.of();
@@ -90,6 +91,11 @@ public final class HostWatch implements AutoCloseable {
      */
     public HostWatch onAddressChange(Runnable task) {
         return watch("addresses", Duration.ofNanos(1), addressChanges, task);
+    }
+
+    /** Like {@link #onAddressChange}, for IPv6 only. The task has its own thread, so it may be slow. */
+    public HostWatch onIpv6AddressChange(Runnable task) {
+        return watch("ipv6-addresses", Duration.ofNanos(1), ipv6AddressChanges, task);
     }
 
     public HostWatch onRouteChange(Runnable task) {
@@ -188,7 +194,7 @@ public final class HostWatch implements AutoCloseable {
 
     @Override
     public void close() {
-        List<NetworkChanges> sockets = List.of(changes, addressChanges, routeChanges);
+        List<NetworkChanges> sockets = List.of(changes, addressChanges, ipv6AddressChanges, routeChanges);
         sockets.forEach(NetworkChanges::close);
         scheduler.close();
         sockets.forEach(NetworkChanges::release);
