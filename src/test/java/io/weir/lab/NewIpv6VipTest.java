@@ -5,10 +5,10 @@ import static io.weir.lab.Site.CLIENT_V6;
 import static io.weir.lab.Site.VIP_V6;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.model.Settings;
 import io.weir.testing.LabTest;
 import java.util.concurrent.FutureTask;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the first moments after a failover, in which Linux has assigned an IPv6 VIP but has not yet added its local
@@ -19,8 +19,14 @@ class NewIpv6VipTest {
 
     private static final String BALANCER_MAC = "02:00:00:00:00:01";
 
-    @Test
-    void an_on_link_client_is_resolved_again_as_soon_as_the_vip_is_local() throws Exception {
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                ":mode :nat",
+                ":mode :full-nat",
+                ":mode :full-nat :sni-routes [{:sni-hostname \"a.test\" :target \"[fd80:1::2]:8443\"}]"
+            })
+    void an_on_link_client_is_resolved_again_as_soon_as_the_vip_is_local(String proxyOptions) throws Exception {
         try (Site site = Site.twoArm(1, Site.Frames.OFFLOADED)) {
             Host balancer = site.balancer();
             balancer.ip("link set front address " + BALANCER_MAC);
@@ -28,13 +34,13 @@ class NewIpv6VipTest {
             balancer.sysctl("net.ipv6.neigh.front.retrans_time_ms=600000");
             // A solicitation from the client would tell the balancer the client's MAC address.
             site.client().ip("neighbour replace " + VIP_V6 + " lladdr " + BALANCER_MAC + " dev eth0 nud permanent");
-            new Weir(balancer, "lb").run(site.desired(Settings.DEFAULT.withMaxConnections(1000), 1));
+            startWeir(site, proxyOptions);
             String localRoute = "local " + VIP_V6 + " dev front table local";
             balancer.ip("route delete " + localRoute);
 
             FutureTask<String> answeringServer = new FutureTask<>(() -> {
                 try (EchoClient client = EchoClient.tcp(site.client(), VIP_V6, Site.PORT)) {
-                    return client.request();
+                    return client.requestDetails().server();
                 }
             });
             Thread.ofPlatform().daemon().start(answeringServer);
@@ -46,5 +52,14 @@ class NewIpv6VipTest {
 
             assertThat(answeringServer.get()).isEqualTo(Site.serverName(1));
         }
+    }
+
+    private static void startWeir(Site site, String proxyOptions) {
+        Weir weir = new Weir(site.balancer(), "lb");
+        String config = """
+                {:proxies [{:name "web" :listen {:address "%s" :port %d} :default-target "%s" %s}]
+                 :settings {:pin-path "%s" :max-connections 1000}}
+                """.formatted(VIP_V6, Site.PORT, site.serverV6(1), proxyOptions, weir.pinPath());
+        weir.launch(config).awaitLine(line -> line.contains(" ready: "));
     }
 }
