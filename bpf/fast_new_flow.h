@@ -118,7 +118,7 @@ __noinline int create_flow(hook_context *context, __u32 family)
 		return SLOW_PATH;
 	if (is_multicast(context, packet) ||
 	    (service->flags & SERVICE_DSR && is_for_own_server_inline(context, packet)) ||
-	    admit_and_hash(packet, service, settings, &scratch->choice))
+	    admit_and_select_slot(packet, service, settings, &scratch->choice))
 		return SLOW_PATH;
 	if (prefetches_late(settings))
 		prefetch_for_insert(entry, service);

@@ -152,8 +152,8 @@ __noinline int pool_commit(struct packet *packet, struct service *service, struc
 }
 
 /* The first step of select_target(): applies the access lists, and stores the client's Maglev slot in *choice. */
-static __always_inline enum reason admit_and_hash(const struct packet *packet, const struct service *service,
-						  const struct settings *settings, struct choice *choice)
+static __always_inline enum reason admit_and_select_slot(const struct packet *packet, const struct service *service,
+							 const struct settings *settings, struct choice *choice)
 {
 	/* With SNI routing, answer_syn() has already admitted the client, whose connection is established by now. */
 	if (service->flags & SERVICE_MAY_DENY && !hook_made_syn() &&
@@ -186,7 +186,7 @@ static __always_inline enum reason select_from_slot(const struct packet *packet,
 static __always_inline enum reason select_target(const struct packet *packet, const struct service *service,
 						 const struct settings *settings, struct choice *choice, __u32 *target)
 {
-	return admit_and_hash(packet, service, settings, choice) ?:
+	return admit_and_select_slot(packet, service, settings, choice) ?:
 		       select_from_slot(packet, service, settings, choice, target);
 }
 

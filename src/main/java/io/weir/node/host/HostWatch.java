@@ -93,7 +93,7 @@ public final class HostWatch implements AutoCloseable {
         return watch("addresses", Duration.ofNanos(1), addressChanges, task);
     }
 
-    /** Like {@link #onAddressChange}, for IPv6 only. The task has its own thread, so it may be slow. */
+    /** Like {@link #onAddressChange}, for IPv6 only. Uses a separate thread, so a slow task delays no other. */
     public HostWatch onIpv6AddressChange(Runnable task) {
         return watch("ipv6-addresses", Duration.ofNanos(1), ipv6AddressChanges, task);
     }

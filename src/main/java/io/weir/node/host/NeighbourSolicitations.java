@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>keepalived adds an IPv6 VIP without duplicate address detection. Linux then uses the VIP at once as the source of
  * neighbour solicitations, but adds the VIP's local route only later, from a kernel thread. On a busy host that takes
- * milliseconds, during which the kernel forwards or drops the clients' answers. It asks again only after a second.
+ * milliseconds, during which the kernel forwards or drops the clients' answers. The kernel's own retry comes a second later.
  */
 public final class NeighbourSolicitations {
 
@@ -20,12 +20,12 @@ public final class NeighbourSolicitations {
 
     private NeighbourSolicitations() {}
 
-    /** Call this when the kernel reports a new address, which it does when it adds the local route. */
+    /** Call this when the kernel reports a new IPv6 address. The report coincides with the address's local route. */
     public static void repeatUnanswered() {
         try (Neighbours table = new Neighbours()) {
             for (Neighbours.Entry entry : table.all()) {
                 IpAddress address = IpAddress.ofBytes(entry.address());
-                // Skip the entries that a program maintains, because a restart would clear their flags.
+                // Skip managed and learned entries, because restartResolution() would clear those flags.
                 if (entry.isIncomplete()
                         && address.family() == IpAddress.Family.V6
                         && !entry.isManaged()
