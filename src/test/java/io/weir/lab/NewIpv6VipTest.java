@@ -23,7 +23,9 @@ class NewIpv6VipTest {
     @ValueSource(
             strings = {
                 ":mode :nat",
+                ":mode :nat :proxy-protocol :v1",
                 ":mode :full-nat",
+                ":mode :full-nat :proxy-protocol :v1",
                 ":mode :full-nat :sni-routes [{:sni-hostname \"a.test\" :target \"[fd80:1::2]:8443\"}]"
             })
     void an_on_link_client_is_resolved_again_as_soon_as_the_vip_is_local(String proxyOptions) throws Exception {
@@ -38,19 +40,21 @@ class NewIpv6VipTest {
             String localRoute = "local " + VIP_V6 + " dev front table local";
             balancer.ip("route delete " + localRoute);
 
-            FutureTask<String> answeringServer = new FutureTask<>(() -> {
+            FutureTask<String> firstReply = new FutureTask<>(() -> {
                 try (EchoClient client = EchoClient.tcp(site.client(), VIP_V6, Site.PORT)) {
-                    return client.requestDetails().server();
+                    return client.exchange("hello");
                 }
             });
-            Thread.ofPlatform().daemon().start(answeringServer);
+            Thread.ofPlatform().daemon().start(firstReply);
             Await.until(
                     "the client's neighbour advertisement is lost",
                     () -> balancer.ip("neighbour show " + CLIENT_V6).contains("INCOMPLETE"));
             // Like the kernel, add the route and report the address.
             balancer.ip("route add " + localRoute, "address replace " + VIP_V6 + "/128 dev front nodad");
 
-            assertThat(answeringServer.get()).isEqualTo(Site.serverName(1));
+            // The server echoes the first line that it receives.
+            String firstLine = proxyOptions.contains(":proxy-protocol") ? " PROXY TCP6 " + CLIENT_V6 : " hello";
+            assertThat(firstReply.get()).startsWith(Site.serverName(1) + " ").contains(firstLine);
         }
     }
 
