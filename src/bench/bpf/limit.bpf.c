@@ -80,6 +80,25 @@ int established_v4(struct xdp_md *context)
 	return bucket ? rewrite_and_send(context, tcp, bucket->flows[way].address) : XDP_ABORTED;
 }
 
+/* With IPIP, the packet also needs room for the outer header. */
+SEC("xdp.frags")
+int established_ipip(struct xdp_md *context)
+{
+	struct tcphdr *tcp = tcp_after(context, sizeof(struct iphdr));
+	const struct flow_bucket *bucket;
+	__u32 target;
+	__u64 way;
+
+	bucket = tcp ? bucket_of(((struct iphdr *)tcp - 1)->saddr, tcp->source, &way) : NULL;
+	if (!bucket)
+		return XDP_ABORTED;
+	target = bucket->flows[way].address;
+	if (bpf_xdp_adjust_head(context, -(int)sizeof(struct iphdr)))
+		return XDP_ABORTED;
+	tcp = tcp_after(context, 2 * sizeof(struct iphdr));
+	return tcp ? rewrite_and_send(context, tcp, target) : XDP_ABORTED;
+}
+
 /* An IPv6 flow's three addresses do not leave enough room in one cache line, so its packets read two. */
 SEC("xdp.frags")
 int established_v6(struct xdp_md *context)

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Compares layer-2 direct server return ({@code :mode :dsr}) with NAT ({@code :mode :nat}). */
+/** Compares layer-2 direct server return ({@code :mode :dsr}) with NAT, and IPIP with {@link MachineLimit}. */
 final class DirectReturn implements Part {
 
     private static final int CONNECTIONS = 1 << 20;
@@ -21,7 +21,8 @@ final class DirectReturn implements Part {
 
     @Override
     public String description() {
-        return "ns a packet of an established connection, as in 'packets'.";
+        return "ns a packet of an established connection, as in 'packets'. The program 'limit' only reads the flow's"
+                + " record, makes room for the outer header and changes the packet.";
     }
 
     @Override
@@ -31,6 +32,7 @@ final class DirectReturn implements Part {
                 try (Driver driver = new Driver()) {
                     List.of(Addresses.V4, Addresses.V6)
                             .forEach(addresses -> measure(driver, router.linkInfo(driver), addresses, effort, rows));
+                    measureIpip(driver, router.linkInfo(driver), effort, rows);
                 }
                 return true;
             });
@@ -72,6 +74,31 @@ final class DirectReturn implements Part {
             }
             nat.requireOnly(Reason.NONE);
             direct.requireOnly(Reason.NONE);
+        }
+    }
+
+    private static void measureIpip(Driver driver, WeirTables.Topology wire, Effort effort, Consumer<Row> rows) {
+        try (MachineLimit _ = new MachineLimit(driver, CONNECTIONS);
+                WeirTables tunneled = new WeirTables(CONNECTIONS, wire);
+                FlowTable table = new FlowTable(tunneled::map)) {
+            driver.install(DIRECT_PROGRAM, tunneled.xdp());
+            tunneled.installTunneledFlows(Addresses.V4, CONNECTIONS, driver.jiffies());
+            for (int flows : List.of(1 << 17, 1 << 20)) {
+                Map<String, InterleavedRunner.Variant> variants = Map.of(
+                        "weir",
+                        Packets.establishedVariant(
+                                Addresses.V4,
+                                DIRECT_PROGRAM,
+                                Packets.Direction.TO_TARGET,
+                                flows,
+                                () -> table.age(Addresses.V4)),
+                        "limit",
+                        Packets.limitVariant(Addresses.V4, MachineLimit.ESTABLISHED_IPIP, flows));
+                Row row = new InterleavedRunner(driver, effort)
+                        .measure("IPIP, v4, " + Plural.of(flows, "flow"), variants, Packets.XDP_REDIRECT);
+                rows.accept(row.withNote("weir / limit: " + Numbers.format(row.ratio("weir", "limit"))));
+            }
+            tunneled.requireOnly(Reason.NONE);
         }
     }
 }

@@ -15,19 +15,27 @@ final class MachineLimit implements AutoCloseable {
 
     static final int ESTABLISHED_V6 = 5;
     static final int HANDSHAKE_V4 = 6;
+    static final int ESTABLISHED_IPIP = 7;
 
     private final BenchObject object;
 
     MachineLimit(Driver driver, int connections) {
         int buckets = new Sizes(connections).buckets();
         this.object = BenchObject.load(
-                "limit", Map.of("table", buckets), Map.of(), "established_v4", "established_v6", "handshake_v4");
+                "limit",
+                Map.of("table", buckets),
+                Map.of(),
+                "established_v4",
+                "established_v6",
+                "handshake_v4",
+                "established_ipip");
         try (Arena arena = Arena.ofConfined()) {
             object.map("bucket_count").update(arena.allocateFrom(JAVA_INT, 0), arena.allocateFrom(JAVA_INT, buckets));
         }
         driver.install(ESTABLISHED_V4, object.program("established_v4"));
         driver.install(ESTABLISHED_V6, object.program("established_v6"));
         driver.install(HANDSHAKE_V4, object.program("handshake_v4"));
+        driver.install(ESTABLISHED_IPIP, object.program("established_ipip"));
     }
 
     @Override

@@ -301,7 +301,7 @@ final class Packets implements Part {
                 0);
     }
 
-    private static InterleavedRunner.Variant limitVariant(Addresses addresses, int program, int flows) {
+    static InterleavedRunner.Variant limitVariant(Addresses addresses, int program, int flows) {
         return establishedVariant(addresses, program, Direction.TO_TARGET, flows, () -> {});
     }
 

@@ -194,10 +194,24 @@ final class WeirTables implements AutoCloseable {
 
     /** Adds established flows that use layer-2 direct server return. */
     void installDirectFlows(Addresses addresses, int count, long jiffies) {
+        installDirectFlows(addresses, count, jiffies, 0);
+    }
+
+    /** Adds established flows that use direct server return through an IPIP tunnel. */
+    void installTunneledFlows(Addresses addresses, int count, long jiffies) {
+        MemorySegment tunnel = FlowAbi.Tunnel.LAYOUT.allocate(arena);
+        IpAddress source = IpAddress.ofBytes(addresses.translated().clientOf(0));
+        FlowAbi.Tunnel.FAMILY.set(tunnel, addresses.family());
+        FlowAbi.Tunnel.SOURCE.set(tunnel, new SourceTable(this::map).number(source));
+        installDirectFlows(addresses, count, jiffies, tunnel.get(JAVA_INT, 0));
+    }
+
+    private void installDirectFlows(Addresses addresses, int count, long jiffies, int tunnel) {
         try (FlowTable table = new FlowTable(this::map)) {
             table.add(addresses, protocol, count, addresses.v4() ? 0 : 1, 0, jiffies, flow -> {
                 FlowAbi.Flow.MODE.set(flow, FlowAbi.MODE_DSR);
                 FlowAbi.Flow.SOURCE.set(flow, FlowAbi.SOURCE_VIP);
+                FlowAbi.Flow.CLIENT_HOP.set(flow, tunnel); // the two fields are a union
             });
         }
     }
