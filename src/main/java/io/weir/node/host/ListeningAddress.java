@@ -16,9 +16,16 @@ import java.util.List;
 public record ListeningAddress(String section, String addressKey, String portKey, IpAddress address, int port) {
 
     public static List<ListeningAddress> of(ControlPlane control) {
+        List<ListeningAddress> all = new ArrayList<>(ofHttpServers(control));
+        if (control.cluster().enabled()) {
+            all.add(ofCluster(control.cluster()));
+        }
+        return all;
+    }
+
+    public static List<ListeningAddress> ofHttpServers(ControlPlane control) {
         AdminApi admin = control.adminApi();
         ControlPlane.Metrics metrics = control.metrics();
-        Cluster cluster = control.cluster();
         List<ListeningAddress> all = new ArrayList<>();
         if (admin.enabled()) {
             all.add(new ListeningAddress(":admin-api", ":bind", ":port", admin.bind(), admin.port()));
@@ -26,11 +33,18 @@ public record ListeningAddress(String section, String addressKey, String portKey
         if (metrics.enabled()) {
             all.add(new ListeningAddress(":metrics", ":bind", ":port", metrics.bind(), metrics.port()));
         }
-        if (cluster.enabled()) {
-            all.add(new ListeningAddress(
-                    ":cluster", ":bind-address", ":bind-port", cluster.bindAddress(), cluster.bindPort()));
-        }
         return all;
+    }
+
+    public static ListeningAddress ofCluster(Cluster cluster) {
+        return new ListeningAddress(
+                ":cluster", ":bind-address", ":bind-port", cluster.bindAddress(), cluster.bindPort());
+    }
+
+    /** Whether only one of the two can listen. In Java, either wildcard address covers both IPv4 and IPv6. */
+    public boolean conflictsWith(ListeningAddress other) {
+        return port == other.port
+                && (address.equals(other.address) || address.isUnspecified() || other.address.isUnspecified());
     }
 
     /** Whether this host has the address, or allows binding to any address ({@code ip_nonlocal_bind}). */

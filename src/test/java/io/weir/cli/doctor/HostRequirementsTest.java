@@ -38,6 +38,31 @@ class HostRequirementsTest {
                         ":bind-address of :cluster is 203.0.113.8, which is not an address of this host: use one that 'ip address' lists");
     }
 
+    @ParameterizedTest(name = "{0} on {1}:{2}, the cluster on {3}")
+    @CsvSource(textBlock = """
+            :metrics,   127.0.0.1, 7946, "127.0.0.1", true
+            :admin-api, 127.0.0.1, 7946, "127.0.0.1", true
+            :metrics,   0.0.0.0,   7946, "127.0.0.2", true
+            :metrics,   127.0.0.1, 7946, "0.0.0.0",   true
+            :metrics,   127.0.0.1, 7946, :auto,       true
+            :metrics,   127.0.0.2, 7946, :auto,       false
+            :metrics,   127.0.0.1, 7946, "127.0.0.2", false
+            :metrics,   127.0.0.1, 7947, "127.0.0.1", false
+            """)
+    void startup_fails_if_an_http_server_needs_the_cluster_port(
+            String server, String bind, int port, String clusterBind, boolean conflicts) {
+        String config = """
+                {:proxies [{:name "web" :listen {:interfaces ["lo"] :port 80} :default-target "10.0.0.1:80"}]
+                 :settings {%s {:enabled true :bind "%s" :port %d}
+                            :cluster {:enabled true :insecure true :bind-address %s :advertise-address "127.0.0.1"
+                                      :seeds ["127.0.0.1:7946"]}}}""".formatted(server, bind, port, clusterBind);
+        String error = ":port of " + server + " is 7946, which is also :bind-port of :cluster: use different ports";
+
+        assertThat(HostRequirements.startupErrors(ConfigFile.parse(config, "weir.edn")))
+                .filteredOn(line -> line.contains(":cluster"))
+                .isEqualTo(conflicts ? List.of(error) : List.of());
+    }
+
     @Test
     void a_pin_path_outside_a_bpf_file_system_is_reported() {
         String path = directory.resolve("pins").toString();
