@@ -8,6 +8,7 @@
 #define WEIR_FAST_INSERT_H
 
 #include "fast_forward.h"
+#include "fast_prefetch.h"
 #include "flow/port_reservation.h"
 
 enum first_insert {
@@ -16,31 +17,6 @@ enum first_insert {
 	FIRST_REFUSED = -2, /* not inserted: the bucket is full, or this client port may already have a flow */
 	FIRST_RATE_LIMITED = -3, /* not inserted; scratch->reason names the limit */
 };
-
-/* Prefetches the bucket that the entry's key hashes to. */
-static __always_inline void prefetch_home_bucket(const struct flow_entry *entry)
-{
-	const struct flow_bucket *bucket = bucket_find(entry->home.bucket);
-
-	if (bucket)
-		bucket_prefetch_pair(bucket, entry->home.way);
-}
-
-/*
- * Whether to delay the prefetch of a new flow's bucket, because the node may use full NAT or stored persistence. Each
- * reads another large table, and the CPU overlaps two cache misses only if few instructions lie between them.
- */
-static __always_inline bool prefetches_late(const struct settings *settings)
-{
-	return settings->port_sets | settings->proxy_options;
-}
-
-/* Prefetches the new flow's bucket. In full NAT, choose_first_port() does this instead. */
-static __always_inline void prefetch_for_insert(const struct flow_entry *entry, const struct service *service)
-{
-	if (!(service->flags & SERVICE_FULL_NAT))
-		prefetch_home_bucket(entry);
-}
 
 /*
  * Picks a NAT source port for the flow, but does not reserve it yet.

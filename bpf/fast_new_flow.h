@@ -120,7 +120,9 @@ __noinline int create_flow(hook_context *context, __u32 family)
 	    (service->flags & SERVICE_DSR && is_for_own_server_inline(context, packet)) ||
 	    admit_and_select_slot(packet, service, settings, &scratch->choice))
 		return SLOW_PATH;
-	if (prefetches_late(settings))
+	if (can_guess_source_port(packet, service))
+		prefetch_before_persistence(scratch, (struct service *)service);
+	else if (prefetches_late(settings))
 		prefetch_for_insert(entry, service);
 	if (select_from_slot(packet, service, settings, &scratch->choice, &index))
 		return SLOW_PATH;

@@ -175,6 +175,14 @@ static __always_inline void mode_guess_source(struct flow_entry *entry, const st
 		entry->flow.source = SOURCE_VIP;
 }
 
+/* Sets the NAT source address and port that a new TCP flow would try first in full NAT, without using up the port. */
+static __always_inline void mode_predict_source(struct flow_entry *entry, const struct service *service,
+						const struct target *target, const struct settings *settings)
+{
+	full_nat_begin(entry, service, target, false);
+	entry->flow.source_port = bpf_htons(peek_source_port(&entry->flow, settings));
+}
+
 /* Returns false if the flow in scratch->entry needs a NAT source port and none is free. Reserves no port. */
 static __always_inline bool mode_finds_source(struct scratch *scratch)
 {

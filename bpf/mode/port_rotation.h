@@ -69,23 +69,39 @@ static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 	return number;
 }
 
+/* Returns the next port in the rotation of the flow's target and source address, or 0. "advances" must be a constant. */
+static __always_inline __u32 next_rotation_port(struct load *load, const struct flow *flow, bool advances,
+						const struct settings *settings)
+{
+	const __u32 shares = settings->port_shares ?: 1;
+	const __u32 last = (settings->ports_count - 1) / shares;
+	__u16 *counter = &load->port_counters[flow->source % PORT_ROTATIONS];
+	const __u16 position = *counter < last ? *counter + 1 : 0;
+
+	/* A race is harmless here: if two CPUs propose the same port, only one of them can reserve it. */
+	if (advances)
+		*counter = position;
+	return source_port_at(shuffle(position, last, load->port_secret + flow->source) * shares, settings);
+}
+
 /* Returns the source port to try first for a new flow, or 0 if it finds none. */
 static __always_inline __u32 first_source_port(const struct flow *flow, const struct settings *settings)
 {
 	struct load *load = load_of(flow->target);
-	const __u32 shares = settings->port_shares ?: 1;
-	const __u32 last = (settings->ports_count - 1) / shares;
-	__u16 *counter, position;
 
 	if (!load || flow->protocol == IPPROTO_UDP)
 		return random_source_port(settings);
 	if (!load->port_secret)
 		load->port_secret = bpf_get_prandom_u32();
-	counter = &load->port_counters[flow->source % PORT_ROTATIONS];
-	position = *counter < last ? *counter + 1 : 0;
-	/* A race is harmless here: if two CPUs propose the same port, only one of them can reserve it. */
-	*counter = position;
-	return source_port_at(shuffle(position, last, load->port_secret + flow->source) * shares, settings);
+	return next_rotation_port(load, flow, true, settings);
+}
+
+/* Predicts first_source_port() for a TCP flow, without using up the port. */
+static __always_inline __u32 peek_source_port(const struct flow *flow, const struct settings *settings)
+{
+	struct load *load = load_of(flow->target);
+
+	return load ? next_rotation_port(load, flow, false, settings) : 0;
 }
 
 #endif

@@ -46,6 +46,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         STORED("stored persistence", Flag.STORED.bit() | Flag.PERSISTENT.bit()),
         /** Each client is stored with the target that its hash selects, as in a group that never changed. */
         STORED_AS_HASHED("stored as hashed", STORED.flags),
+        STORED_ROUND_ROBIN("stored, round robin", Flag.STORED.bit() | Flag.ROUND_ROBIN.bit()),
         FEW_DENIED("deny 10", Flag.ACCESS.bit()),
         MANY_DENIED("deny 100,000", Flag.ACCESS.bit());
 
@@ -73,7 +74,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
             writeListener(option, mode, arena);
             switch (option) {
                 case MAX_CONNECTIONS -> writeLimits();
-                case STORED -> writePersistence(client -> client);
+                case STORED, STORED_ROUND_ROBIN -> writePersistence(client -> client);
                 case STORED_AS_HASHED -> writePersistence(PoolTables::hashedSlot);
                 case FEW_DENIED -> deny(10, arena);
                 case MANY_DENIED -> deny(100_000, arena);

@@ -66,7 +66,8 @@ final class Pools implements Part {
                                     Option.LEAST_CONNECTIONS,
                                     Option.LEAST_WEIGHTED,
                                     Option.STORED,
-                                    Option.STORED_AS_HASHED),
+                                    Option.STORED_AS_HASHED,
+                                    Option.STORED_ROUND_ROBIN),
                             effort,
                             rows);
                 }

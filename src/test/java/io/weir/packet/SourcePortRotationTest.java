@@ -5,6 +5,7 @@ import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.RST;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Transport.Tcp;
 import io.weir.testing.KernelTest;
@@ -19,15 +20,24 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SourcePortRotationTest extends PacketNamespaceTest {
 
     @ParameterizedTest
-    @CsvSource({"XDP, V4, 200, 1", "XDP, V6, 128, 1", "XDP, V4, 400, 4", "INGRESS, V4, 129, 1", "INGRESS, V6, 254, 2"})
+    @CsvSource({
+        "XDP, V4, 200, 1, false",
+        "XDP, V6, 128, 1, false",
+        "XDP, V4, 400, 4, false",
+        "INGRESS, V4, 129, 1, false",
+        "INGRESS, V6, 254, 2, false",
+        "XDP, V4, 200, 1, true",
+        "XDP, V6, 256, 2, true"
+    })
     void tcp_connections_use_every_source_port_before_any_port_is_reused(
-            Hook hook, Family family, int ports, int shares) {
+            Hook hook, Family family, int ports, int shares, boolean storesClients) {
         List<Integer> share = IntStream.range(Modes.FIRST_PORT, Modes.FIRST_PORT + ports)
                 .filter(port -> port % shares == shares - 1)
                 .boxed()
                 .toList();
         withDataPath(1000, path -> {
             PacketScript script = new PacketScript(family, hook, path);
+            path.setPooling(storesClients ? Pooling.of(Flag.PERSISTENT.bit()).withPersistence(32, 128) : Pooling.NONE);
             path.install(Setup.defaults(), FullNatRows.FULL_NAT.withPorts(ports).withShare(shares - 1, shares));
 
             List<Integer> used = IntStream.rangeClosed(1, 2 * share.size())
