@@ -52,7 +52,7 @@ __noinline int prefetch_for_hashed_target(struct scratch *scratch, struct servic
 	if (!target)
 		return 0;
 	entry_assign(entry, index, target);
-	mode_predict_source(entry, service, target, settings);
+	mode_peek_source(entry, service, target, settings);
 	key = port_key_of(&entry->flow);
 	set = port_set_of(port_home(settings, &key));
 	if (set)

@@ -176,8 +176,8 @@ static __always_inline void mode_guess_source(struct flow_entry *entry, const st
 }
 
 /* Sets the NAT source address and port that a new TCP flow would try first in full NAT, without using up the port. */
-static __always_inline void mode_predict_source(struct flow_entry *entry, const struct service *service,
-						const struct target *target, const struct settings *settings)
+static __always_inline void mode_peek_source(struct flow_entry *entry, const struct service *service,
+					     const struct target *target, const struct settings *settings)
 {
 	full_nat_begin(entry, service, target, false);
 	entry->flow.source_port = bpf_htons(peek_source_port(&entry->flow, settings));
