@@ -25,8 +25,8 @@ final class Contenders implements AutoCloseable {
         this.v6 = new WeirTables(connections, wire);
         this.prototype = new Prototype(2 * connections, wire);
         driver.install(PROTOTYPE, prototype.xdp());
-        driver.install(WEIR_V4, v4.xdp());
-        driver.install(WEIR_V6, v6.xdp());
+        driver.install(WEIR_V4, v4.xdpCopies());
+        driver.install(WEIR_V6, v6.xdpCopies());
     }
 
     /** Returns the index under which Weir's program for this address family is installed in the {@link Driver}. */

@@ -51,8 +51,8 @@ final class CrossFamily implements Part {
                 WeirTables cross = new WeirTables(CONNECTIONS, wire);
                 FlowTable sameFlows = new FlowTable(same::map);
                 FlowTable crossFlows = new FlowTable(cross::map)) {
-            driver.install(SAME_PROGRAM, same.xdp());
-            driver.install(CROSS_PROGRAM, cross.xdp());
+            driver.install(SAME_PROGRAM, same.xdpCopies());
+            driver.install(CROSS_PROGRAM, cross.xdpCopies());
             same.installTranslatedFlows(clients, CONNECTIONS, driver.jiffies());
             cross.installTranslatedFlows(clients, servers, CONNECTIONS, driver.jiffies());
             for (Packets.Direction direction : List.of(Packets.Direction.TO_TARGET, Packets.Direction.TO_CLIENT)) {

@@ -45,8 +45,8 @@ final class DirectReturn implements Part {
                 WeirTables direct = new WeirTables(CONNECTIONS, wire);
                 FlowTable natFlows = new FlowTable(nat::map);
                 FlowTable directFlows = new FlowTable(direct::map)) {
-            driver.install(NAT_PROGRAM, nat.xdp());
-            driver.install(DIRECT_PROGRAM, direct.xdp());
+            driver.install(NAT_PROGRAM, nat.xdpCopies());
+            driver.install(DIRECT_PROGRAM, direct.xdpCopies());
             nat.installFlows(addresses, CONNECTIONS, driver.jiffies());
             direct.installDirectFlows(addresses, CONNECTIONS, driver.jiffies());
             for (int flows : List.of(1, 1 << 10, 1 << 17, 1 << 20)) {
@@ -81,7 +81,7 @@ final class DirectReturn implements Part {
         try (MachineLimit _ = new MachineLimit(driver, CONNECTIONS);
                 WeirTables tunneled = new WeirTables(CONNECTIONS, wire);
                 FlowTable table = new FlowTable(tunneled::map)) {
-            driver.install(DIRECT_PROGRAM, tunneled.xdp());
+            driver.install(DIRECT_PROGRAM, tunneled.xdpCopies());
             tunneled.installTunneledFlows(Addresses.V4, CONNECTIONS, driver.jiffies());
             for (int flows : List.of(1 << 17, 1 << 20)) {
                 Map<String, InterleavedRunner.Variant> variants = Map.of(

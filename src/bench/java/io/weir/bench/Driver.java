@@ -3,7 +3,9 @@ package io.weir.bench;
 import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.linux.bpf.TestRun;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -92,6 +94,8 @@ final class Driver implements AutoCloseable {
     private final MappedArray plans = object.map("plans").map();
     private final StructMemory plan = object.struct("plan", plans.value(0));
 
+    private final Map<Integer, List<BpfProgram>> installed = new HashMap<>();
+
     /** Created by the first run, because some benchmarks only read the clock. */
     private Optional<IdleAttachment> attachment = Optional.empty();
 
@@ -101,7 +105,22 @@ final class Driver implements AutoCloseable {
     }
 
     void install(int index, BpfProgram program) {
-        program.putInto(object.map("programs"), index);
+        install(index, List.of(program));
+    }
+
+    /**
+     * Installs several loaded copies of one program, which take turns; see {@link #selectCopy}. Depending on where
+     * the kernel has placed its code, one copy can take 70% longer than another.
+     */
+    void install(int index, List<BpfProgram> copies) {
+        installed.put(index, copies);
+        copies.getFirst().putInto(object.map("programs"), index);
+    }
+
+    /** Makes a program run as the copy whose turn it is in this round. */
+    void selectCopy(int index, int round) {
+        List<BpfProgram> copies = installed.get(index);
+        copies.get(round % copies.size()).putInto(object.map("programs"), index);
     }
 
     /**

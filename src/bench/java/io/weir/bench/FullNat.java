@@ -94,8 +94,8 @@ final class FullNat implements Part {
                 WeirTables full = new WeirTables(CONNECTIONS, wire);
                 FlowTable natFlows = new FlowTable(nat::map);
                 FlowTable fullFlows = new FlowTable(full::map)) {
-            driver.install(NAT_PROGRAM, nat.xdp());
-            driver.install(FULL_PROGRAM, full.xdp());
+            driver.install(NAT_PROGRAM, nat.xdpCopies());
+            driver.install(FULL_PROGRAM, full.xdpCopies());
             driver.installBehindIndexRead(nat.xdp());
             nat.installFlows(addresses, CONNECTIONS, driver.jiffies());
             full.installTranslatedFlows(addresses, CONNECTIONS, driver.jiffies());

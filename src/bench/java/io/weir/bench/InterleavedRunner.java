@@ -44,6 +44,7 @@ final class InterleavedRunner {
         });
         for (int round = 0; round < effort.rounds(); round++) {
             for (Map.Entry<String, Variant> entry : ordered.entrySet()) {
+                driver.selectCopy(entry.getValue().program(), round);
                 nanos.get(entry.getKey())[round] = burst(entry.getValue(), packets.get(entry.getKey()), expectedAction);
             }
         }

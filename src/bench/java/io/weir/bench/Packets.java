@@ -259,9 +259,9 @@ final class Packets implements Part {
                 FlowTable statsFlows = new FlowTable(withStats::map);
                 FlowTable plainFlows = new FlowTable(plain::map);
                 FlowTable splicedFlows = new FlowTable(spliced::map)) {
-            driver.install(plainProgram, plain.xdp());
-            driver.install(splicedProgram, spliced.xdp());
-            driver.install(statsProgram, withStats.xdp());
+            driver.install(plainProgram, plain.xdpCopies());
+            driver.install(splicedProgram, spliced.xdpCopies());
+            driver.install(statsProgram, withStats.xdpCopies());
             withStats.installFlows(addresses, capacity, driver.jiffies());
             plain.installFlows(addresses, capacity, driver.jiffies());
             spliced.installFlows(addresses, capacity, driver.jiffies(), Optional.of(SPLICE));
