@@ -36,16 +36,34 @@ class FullNatPersistenceTest extends PacketNamespaceTest {
             PoolRows.setPool(script, BY_HASH.withPersistence(32, 128), TARGET);
             connection.connect();
 
-            // The hash selects the stored server in one of these two tables, and the other server in the other.
-            for (Role[] slots : new Role[][] {{TARGET, OTHER_TARGET}, {OTHER_TARGET, TARGET}}) {
-                script.setTargets(slots);
-                script.path().clearFlows();
-                NextHopCache.revalidate(script.path());
-
+            withRightAndWrongGuess(script, () -> {
                 FastPathRows.assertFast(script, connection::sendSyn);
                 connection.completeHandshake().exchangeData();
-            }
+            });
         });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void the_server_of_a_stored_client_gets_the_proxy_header_in_the_fast_path(Family family) {
+        run(family, script -> {
+            script.setModes(ProxyProtocolRows.FULL_NAT_V2);
+            PoolRows.setPool(script, BY_HASH.withPersistence(32, 128), TARGET);
+            Runnable connect = () -> ProxyProtocolRows.connectWithFullNat(script);
+            connect.run();
+
+            withRightAndWrongGuess(script, () -> FastPathRows.assertFast(script, connect));
+        });
+    }
+
+    /** Runs a test with two Maglev tables. The client's hash selects its stored server in only one of them. */
+    private static void withRightAndWrongGuess(PacketScript script, Runnable test) {
+        for (Role[] slots : new Role[][] {{TARGET, OTHER_TARGET}, {OTHER_TARGET, TARGET}}) {
+            script.setTargets(slots);
+            script.path().clearFlows();
+            NextHopCache.revalidate(script.path());
+            test.run();
+        }
     }
 
     @ParameterizedTest
