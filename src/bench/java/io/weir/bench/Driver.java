@@ -108,16 +108,13 @@ final class Driver implements AutoCloseable {
         install(index, List.of(program));
     }
 
-    /**
-     * Installs several loaded copies of one program, which take turns; see {@link #selectCopy}. Depending on where
-     * the kernel has placed its code, one copy can take 70% longer than another.
-     */
+    /** Installs several copies of one program, such as {@link XdpCopies}. {@link #selectCopy} switches between them. */
     void install(int index, List<BpfProgram> copies) {
         installed.put(index, copies);
         copies.getFirst().putInto(object.map("programs"), index);
     }
 
-    /** Makes a program run as the copy whose turn it is in this round. */
+    /** Activates one copy of the program at this index. Consecutive rounds get consecutive copies. */
     void selectCopy(int index, int round) {
         List<BpfProgram> copies = installed.get(index);
         copies.get(round % copies.size()).putInto(object.map("programs"), index);

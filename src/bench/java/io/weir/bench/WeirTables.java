@@ -57,16 +57,13 @@ final class WeirTables implements AutoCloseable {
     /** The BPF map {@code members} has one entry for every 16 Maglev slots. */
     private static final int SLOTS_PER_MEMBER = 16;
 
-    /** With five copies in all, the median ignores two copies that are unusually slow. */
-    private static final int EXTRA_COPIES = 4;
-
     static final int TCP = 6;
     static final int UDP = 17;
     private static final int DAY_SECONDS = 86_400;
 
     private final List<FlowCommands> replicaCommands = new ArrayList<>();
     private final BpfObjects objects;
-    private final List<BpfObjects> copies = new ArrayList<>();
+    private final XdpCopies copies = new XdpCopies();
     private final Sizes sizes;
     private final Arena arena = Arena.ofShared();
     private final Topology topology;
@@ -125,15 +122,8 @@ final class WeirTables implements AutoCloseable {
         return objects.program(BpfObjects.XDP);
     }
 
-    /** Returns {@link #xdp} and further copies of that program, which all use the same maps. */
     List<BpfProgram> xdpCopies() {
-        ObjectFiles xdpOnly = new ObjectFiles(List.of(BpfObjects.XDP), Map.of());
-        while (copies.size() < EXTRA_COPIES) {
-            copies.add(BpfObjects.startLoading(xdpOnly, sizes, objects.maps(), () -> List.of(BpfObjects.XDP)));
-        }
-        return Stream.concat(Stream.of(objects), copies.stream())
-                .map(copy -> copy.program(BpfObjects.XDP))
-                .toList();
+        return copies.of(objects, sizes);
     }
 
     BpfMap map(String name) {
@@ -396,7 +386,7 @@ final class WeirTables implements AutoCloseable {
     public void close() {
         replicaCommands.forEach(FlowCommands::close);
         localCommands.forEach(FlowCommands::close);
-        copies.forEach(BpfObjects::close);
+        copies.close();
         objects.close();
         arena.close();
     }
