@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests startup errors of {@code weir run}. Each must print one clear line, return the right exit code, and leave the
@@ -129,6 +130,29 @@ class BadStartTest {
 
             assertThat(KernelNetworkState.of(site.balancer())).containsExactlyElementsOf(attached);
             assertThat(accessLog).doesNotExist();
+        } finally {
+            weir.detach();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {":admin-api", ":metrics"})
+    void a_restart_with_an_http_server_on_the_cluster_port_keeps_the_running_programs(String server) {
+        Program first = weir.launch(configWith(""));
+        first.awaitLine(line -> line.contains(" ready: "));
+        first.stop();
+        List<String> attached = KernelNetworkState.of(site.balancer());
+        String settings = server + """
+                 {:enabled true :bind "127.0.0.1" :port 7946}
+                :cluster {:enabled true :insecure true :node-id "lb1" :bind-address "127.0.0.1" :seeds ["127.0.0.1:7946"]}""";
+
+        try {
+            assertRefused(
+                    weir.launch(configWith(settings)).awaitExit(),
+                    1,
+                    ":port of " + server + " is 7946, which is also :bind-port of :cluster: use different ports");
+
+            assertThat(KernelNetworkState.of(site.balancer())).containsExactlyElementsOf(attached);
         } finally {
             weir.detach();
         }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -121,13 +120,7 @@ class ConsulTest {
                             :default-target {:srv "%s" :dns-refresh-seconds 1}}]
                  :settings {:pin-path "%s"}}
                 """.formatted(Site.VIP_V4, Site.PORT, Consul.SERVICE, weir.pinPath()));
-        String mount =
-                "mount --bind " + site.lab().write("resolv.conf", "nameserver 127.0.0.1\n") + " /etc/resolv.conf";
-        Program node = weir.start(
-                List.of("unshare", "-m", "sh", "-ec", mount + "; exec \"$@\"", "sh"),
-                "run",
-                "-c",
-                site.lab().file("weir.edn").toString());
+        Program node = weir.launchWithLocalDns();
         node.awaitLine(line -> line.contains(" ready: "));
         return node;
     }

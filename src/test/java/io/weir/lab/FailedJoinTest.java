@@ -95,7 +95,7 @@ class FailedJoinTest {
     void a_node_whose_admin_port_is_in_use_neither_joins_nor_stores_a_revision() throws IOException {
         Program masterNode = awaitReady(launch(master, 1, true));
 
-        try (ServerSocket _ = standbyHost.in(() -> new ServerSocket(8081, 1, InetAddress.ofLiteral("127.0.0.1")))) {
+        try (ServerSocket _ = takeAdminPort()) {
             BadStartTest.assertRefused(launch(standby, 2, true).awaitExit(), 1, "127.0.0.1:8081");
         }
 
@@ -120,10 +120,10 @@ class FailedJoinTest {
         drain.awaitSuccess();
     }
 
-    /** If two servers share a port, the second attempt joins after the attach, and fails only then. */
-    @ParameterizedTest(name = "the metrics server has the cluster port: {0}")
+    /** The second attempt with a lost admin port joins after the attach, and fails only then. */
+    @ParameterizedTest(name = "the start fails after the attach: {0}")
     @ValueSource(booleans = {false, true})
-    void a_failed_start_does_not_clear_the_dead_peer_alert(boolean sharesPort) throws IOException {
+    void a_failed_start_does_not_clear_the_dead_peer_alert(boolean failsAfterAttach) throws IOException {
         Program masterNode = awaitReady(launch(master, 1, false));
         Program standbyNode = awaitReady(launch(standby, 2, false));
         masterNode.awaitLine(line -> line.contains("lb2 at 192.0.2.2:7946 joined"));
@@ -131,13 +131,10 @@ class FailedJoinTest {
         standby.detach();
         masterNode.awaitLine(line -> line.contains("outage peer_dead"));
 
-        if (sharesPort) {
-            for (int attempt = 0; attempt < 2; attempt++) {
-                Program.Exit exit = launch(standby, 2, ":metrics {:enabled true :bind \"192.0.2.2\" :port 7946}")
-                        .awaitExit();
-                BadStartTest.assertRefused(exit, 1, "the metrics server cannot listen on 192.0.2.2:7946");
-                assertThat(exit.toString()).contains("attached to eth0");
-            }
+        if (failsAfterAttach) {
+            loseAdminPortDuringStart("first.test");
+            assertThat(RuntimeFile.EARLY_JOIN.path(standby.pinPath())).exists();
+            loseAdminPortDuringStart("second.test");
         } else {
             attachForeignXdpProgram();
             failToStartStandby();
@@ -167,6 +164,31 @@ class FailedJoinTest {
         Program.Exit exit = launch(standby, 2, false).awaitExit();
         BadStartTest.assertRefused(exit, 1, "eth0 already has an XDP program");
         assertThat(exit.toString()).doesNotContain("lb1 does not answer");
+    }
+
+    /**
+     * Starts the standby, and takes its admin port after it has checked that the port is free. A paused DNS server
+     * makes the standby wait for that moment.
+     *
+     * @param targetName a host name that is not in the standby's DNS cache
+     */
+    private void loseAdminPortDuringStart(String targetName) throws IOException {
+        standby.writeConfig(config(standby, 2, targetName, false));
+        try (Program dns = Dnsmasq.serve(standbyHost, "192.0.2.21 " + targetName + "\n")) {
+            standbyHost.run("kill -STOP " + dns.pid());
+            Program node = standby.launchWithLocalDns();
+            node.awaitLine(line -> line.contains("created new maps"));
+            try (ServerSocket _ = takeAdminPort()) {
+                standbyHost.run("kill -CONT " + dns.pid());
+                Program.Exit exit = node.awaitExit();
+                BadStartTest.assertRefused(exit, 1, "the admin API cannot listen on 127.0.0.1:8081");
+                assertThat(exit.toString()).contains("attached to eth0");
+            }
+        }
+    }
+
+    private ServerSocket takeAdminPort() {
+        return standbyHost.in(() -> new ServerSocket(8081, 1, InetAddress.ofLiteral("127.0.0.1")));
     }
 
     private String masterFile() {
@@ -201,16 +223,16 @@ class FailedJoinTest {
     }
 
     private Program launch(Weir weir, int number, boolean hasRevisions) {
-        return launch(weir, number, ":revisions " + hasRevisions);
+        return weir.launch(config(weir, number, "192.0.2.21", hasRevisions));
     }
 
-    private Program launch(Weir weir, int number, String settings) {
-        return weir.launch("""
+    private String config(Weir weir, int number, String target, boolean hasRevisions) {
+        return """
                 {:proxies [{:name "web" :mode :full-nat :listen {:interfaces ["eth0"] :address "%s" :port 80}
-                            :default-target "192.0.2.21:80"}]
-                 :settings {:pin-path "%s" :xdp-mode :generic %s :admin-api {:enabled true}
-                            :cluster {:enabled true :node-id "lb%d" :bind-address "192.0.2.%4$d" :seeds ["192.0.2.%d:7946"]
+                            :default-target "%s:80"}]
+                 :settings {:pin-path "%s" :xdp-mode :generic :revisions %s :admin-api {:enabled true}
+                            :cluster {:enabled true :node-id "lb%d" :bind-address "192.0.2.%5$d" :seeds ["192.0.2.%d:7946"]
                                       :keyring-file "%s"}}}
-                """.formatted(VIP, weir.pinPath(), settings, number, 3 - number, lab.file("keyring")));
+                """.formatted(VIP, target, weir.pinPath(), hasRevisions, number, 3 - number, lab.file("keyring"));
     }
 }

@@ -160,6 +160,14 @@ final class Weir {
         return start(List.of(), "run", "-c", configFile.toString());
     }
 
+    /** Starts the node with the file from {@link #writeConfig}. The node's only DNS server is 127.0.0.1. */
+    Program launchWithLocalDns() {
+        String mount =
+                "mount --bind " + host.lab().write("resolv.conf", "nameserver 127.0.0.1\n") + " /etc/resolv.conf";
+        List<String> wrapper = List.of("unshare", "-m", "sh", "-ec", mount + "; exec \"$@\"", "sh");
+        return start(wrapper, "run", "-c", configFile.toString());
+    }
+
     /** Runs a weir command against this node, and returns its output. The command must succeed. */
     List<String> commandOutput(String command, String... options) {
         List<String> argv = new ArrayList<>(List.of(command, "--pin-path", pinPath.toString()));

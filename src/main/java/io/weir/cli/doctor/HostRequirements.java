@@ -1,7 +1,6 @@
 package io.weir.cli.doctor;
 
 import io.weir.admin.server.AdminServer;
-import io.weir.cluster.AdvertisedAddress;
 import io.weir.cluster.Membership;
 import io.weir.dataplane.TrialLoad;
 import io.weir.dataplane.abi.ObjectFiles;
@@ -119,22 +118,11 @@ public final class HostRequirements {
         Cluster cluster = settings.control().cluster();
         if (cluster.enabled()) {
             errorOf(IllegalStateException.class, () -> Membership.requireHost(cluster))
-                    .ifPresentOrElse(missing::add, () -> missing.addAll(clusterPortConflicts(settings.control())));
+                    .ifPresentOrElse(
+                            missing::add,
+                            () -> missing.addAll(ListeningAddress.clusterPortConflicts(settings.control())));
         }
         return missing;
-    }
-
-    /**
-     * Returns an error for each HTTP server that needs the cluster's port. The parser cannot refuse such a file: the
-     * result of {@code :bind-address :auto} depends on the host, and the Java API starts no HTTP servers.
-     */
-    private static List<String> clusterPortConflicts(ControlPlane control) {
-        ListeningAddress peers = ListeningAddress.ofCluster(AdvertisedAddress.resolveAuto(control.cluster()));
-        return ListeningAddress.ofHttpServers(control).stream()
-                .filter(peers::conflictsWith)
-                .map(server -> server.portKey() + " of " + server.section() + " is " + server.port()
-                        + ", which is also " + peers.portKey() + " of " + peers.section() + ": use different ports")
-                .toList();
     }
 
     private static List<String> keyErrors(ControlPlane control) {

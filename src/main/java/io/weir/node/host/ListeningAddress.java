@@ -1,5 +1,6 @@
 package io.weir.node.host;
 
+import io.weir.cluster.AdvertisedAddress;
 import io.weir.model.AdminApi;
 import io.weir.model.Cluster;
 import io.weir.model.ControlPlane;
@@ -17,13 +18,15 @@ public record ListeningAddress(String section, String addressKey, String portKey
 
     public static List<ListeningAddress> of(ControlPlane control) {
         List<ListeningAddress> all = new ArrayList<>(ofHttpServers(control));
-        if (control.cluster().enabled()) {
-            all.add(ofCluster(control.cluster()));
+        Cluster cluster = control.cluster();
+        if (cluster.enabled()) {
+            all.add(new ListeningAddress(
+                    ":cluster", ":bind-address", ":bind-port", cluster.bindAddress(), cluster.bindPort()));
         }
         return all;
     }
 
-    public static List<ListeningAddress> ofHttpServers(ControlPlane control) {
+    private static List<ListeningAddress> ofHttpServers(ControlPlane control) {
         AdminApi admin = control.adminApi();
         ControlPlane.Metrics metrics = control.metrics();
         List<ListeningAddress> all = new ArrayList<>();
@@ -36,15 +39,27 @@ public record ListeningAddress(String section, String addressKey, String portKey
         return all;
     }
 
-    public static ListeningAddress ofCluster(Cluster cluster) {
-        return new ListeningAddress(
-                ":cluster", ":bind-address", ":bind-port", cluster.bindAddress(), cluster.bindPort());
+    /**
+     * Returns an error for each HTTP server that needs the cluster's port. The parser cannot refuse such a file: the
+     * result of {@code :bind-address :auto} depends on the host, and the Java API starts no HTTP servers.
+     *
+     * @throws IllegalStateException if the ports are equal, and this host has no address for {@code :auto}
+     */
+    public static List<String> clusterPortConflicts(ControlPlane control) {
+        Cluster cluster = control.cluster();
+        return ofHttpServers(control).stream()
+                // Compare the ports first, because resolving :auto can wait for DNS.
+                .filter(server -> cluster.enabled() && server.port == cluster.bindPort())
+                .filter(server ->
+                        server.overlaps(AdvertisedAddress.resolveAuto(cluster).bindAddress()))
+                .map(server -> server.portKey + " of " + server.section + " is " + server.port
+                        + ", which is also :bind-port of :cluster: use different ports")
+                .toList();
     }
 
-    /** Whether only one of the two can listen. In Java, either wildcard address covers both IPv4 and IPv6. */
-    public boolean conflictsWith(ListeningAddress other) {
-        return port == other.port
-                && (address.equals(other.address) || address.isUnspecified() || other.address.isUnspecified());
+    /** In Java, either wildcard address covers both IPv4 and IPv6. */
+    private boolean overlaps(IpAddress other) {
+        return address.equals(other) || address.isUnspecified() || other.isUnspecified();
     }
 
     /** Whether this host has the address, or allows binding to any address ({@code ip_nonlocal_bind}). */

@@ -23,7 +23,7 @@ public final class EarlyJoin {
     public EarlyJoin(Membership membership, Path pinPath) {
         this.membership = membership;
         this.marker = RuntimeFile.EARLY_JOIN.of(pinPath);
-        // Even a start that joins after the attach can still fail, for example if two of its servers share a port.
+        // Even a start that joins after the attach can still fail, for example if another process takes the admin port.
         membership.setAnnouncesLeave(false);
     }
 

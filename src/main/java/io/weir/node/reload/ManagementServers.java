@@ -6,6 +6,8 @@ import io.weir.admin.server.AdminServer;
 import io.weir.model.AdminApi;
 import io.weir.model.ControlPlane;
 import io.weir.model.ControlPlane.Metrics;
+import io.weir.node.host.ListeningAddress;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -27,8 +29,15 @@ public final class ManagementServers implements AutoCloseable {
         this.startMetrics = startMetrics;
     }
 
-    /** @throws IllegalStateException if an enabled server's port is in use, or if this host lacks its address */
+    /**
+     * @throws IllegalStateException if an enabled server's port is in use or is needed for the cluster, or if this host
+     *     lacks the server's address
+     */
     public static void requireBindable(ControlPlane settings) {
+        List<String> conflicts = ListeningAddress.clusterPortConflicts(settings);
+        if (!conflicts.isEmpty()) {
+            throw new IllegalStateException(String.join("; ", conflicts));
+        }
         if (settings.adminApi().enabled()) {
             HttpListener.of(settings.adminApi()).requireBindable();
         }
