@@ -4,8 +4,6 @@ import io.weir.LoadBalancer;
 import io.weir.config.ConfigFile;
 import io.weir.dataplane.attach.Detach;
 import io.weir.linux.bpf.BpfMap;
-import io.weir.linux.bpf.BpfProgram;
-import io.weir.linux.bpf.Xdp;
 import io.weir.model.Desired;
 import io.weir.testing.Leftovers;
 import java.io.IOException;
@@ -44,12 +42,6 @@ final class InProcessWeir implements AutoCloseable {
                 "{:proxies " + proxies + " :settings {:xdp-mode :native :connection-timeout-sec 86400 :max-connections "
                         + connections + " :pin-path \"" + pins + "\"}}",
                 "bench");
-    }
-
-    /** Returns the XDP program that is attached to an interface. */
-    BpfProgram xdp(String interfaceName) {
-        return BpfProgram.ofId(
-                Xdp.query(Router.ifindex(interfaceName)).orElseThrow().programId());
     }
 
     Path pins() {

@@ -89,7 +89,7 @@ final class Pools implements Part {
             for (Option option : options) {
                 tablesByOption.put(option, new WeirTables(CONNECTIONS, wire));
                 new PoolTables(tablesByOption.get(option), driver, wire.hz()).write(option, mode);
-                driver.install(1 + option.ordinal(), tablesByOption.get(option).xdp());
+                driver.install(1 + option.ordinal(), tablesByOption.get(option).xdpCopies());
             }
             for (Driver.FlowOrder flowOrder : List.of(Driver.FlowOrder.SEQUENCE, Driver.FlowOrder.RANDOM)) {
                 Driver.Plan plan = new Driver.Plan(Addresses.V4, Packets.synOnly(Addresses.V4), flowOrder, 1L << 30);

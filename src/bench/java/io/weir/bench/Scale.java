@@ -1,8 +1,8 @@
 package io.weir.bench;
 
 import io.weir.LoadBalancer;
+import io.weir.dataplane.abi.Sizes;
 import io.weir.linux.bpf.BpfMap;
-import io.weir.linux.bpf.BpfProgram;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
@@ -144,10 +144,11 @@ final class Scale implements Part {
             Driver driver, WeirTables small, InProcessWeir large, Effort effort, Consumer<Row> rows) throws Exception {
         int clientIfindex = Router.ifindex(Router.CLIENT_SIDE);
         Map<String, BpfMap> maps = new PinnedMaps(large.pins()).openAll();
-        try (BpfProgram program = large.xdp(Router.CLIENT_SIDE);
+        try (XdpCopies largeCopies = new XdpCopies();
                 FlowTable table = new FlowTable(maps::get)) {
-            driver.install(SMALL_PROGRAM, small.xdp());
-            driver.install(LARGE_PROGRAM, program);
+            driver.install(SMALL_PROGRAM, small.xdpCopies());
+            // Do not use the large node's attached program, which also tests for partial checksums on veth.
+            driver.install(LARGE_PROGRAM, largeCopies.of(maps, new Sizes(CONNECTIONS)));
             small.installFlows(Addresses.V4, CONNECTIONS, driver.jiffies());
             table.add(Addresses.V4, WeirTables.TCP, CONNECTIONS, 0, 0, driver.jiffies(), flow -> {});
             Row memory = Row.of(

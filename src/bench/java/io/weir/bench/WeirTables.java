@@ -123,7 +123,7 @@ final class WeirTables implements AutoCloseable {
     }
 
     List<BpfProgram> xdpCopies() {
-        return copies.of(objects, sizes);
+        return copies.of(objects.maps(), sizes);
     }
 
     BpfMap map(String name) {

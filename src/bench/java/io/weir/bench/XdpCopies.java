@@ -4,6 +4,7 @@ package io.weir.bench;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.maps.BpfObjects;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.BpfProgram;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,11 +21,11 @@ final class XdpCopies implements AutoCloseable {
 
     private final List<BpfObjects> copies = new ArrayList<>();
 
-    /** Returns the copies. The first call loads them, and makes them use the maps of {@code original}. */
-    List<BpfProgram> of(BpfObjects original, Sizes sizes) {
+    /** Returns the copies. The first call loads them, and makes them use these maps. */
+    List<BpfProgram> of(Map<String, BpfMap> maps, Sizes sizes) {
         ObjectFiles xdpOnly = new ObjectFiles(List.of(BpfObjects.XDP), Map.of());
         while (copies.size() < COUNT) {
-            copies.add(BpfObjects.startLoading(xdpOnly, sizes, original.maps(), () -> List.of(BpfObjects.XDP)));
+            copies.add(BpfObjects.startLoading(xdpOnly, sizes, maps, () -> List.of(BpfObjects.XDP)));
         }
         return copies.stream().map(copy -> copy.program(BpfObjects.XDP)).toList();
     }
