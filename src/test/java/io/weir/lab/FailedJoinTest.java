@@ -120,7 +120,7 @@ class FailedJoinTest {
         drain.awaitSuccess();
     }
 
-    /** The second attempt with a lost admin port joins after the attach, and fails only then. */
+    /** If another process takes the admin port, the second start joins after the attach, and fails only then. */
     @ParameterizedTest(name = "the start fails after the attach: {0}")
     @ValueSource(booleans = {false, true})
     void a_failed_start_does_not_clear_the_dead_peer_alert(boolean failsAfterAttach) throws IOException {

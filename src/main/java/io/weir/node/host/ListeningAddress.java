@@ -57,7 +57,7 @@ public record ListeningAddress(String section, String addressKey, String portKey
                 .toList();
     }
 
-    /** In Java, either wildcard address covers both IPv4 and IPv6. */
+    /** Whether the two addresses cannot share a port. In Java, either wildcard address covers both IPv4 and IPv6. */
     private boolean overlaps(IpAddress other) {
         return address.equals(other) || address.isUnspecified() || other.isUnspecified();
     }
