@@ -4,13 +4,21 @@ package io.weir.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.weir.linux.NetworkNamespace;
 import io.weir.testing.BuiltProgram;
+import io.weir.testing.KernelTest;
+import io.weir.testing.Namespaces;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
@@ -137,6 +145,18 @@ class RunnerTest {
                 .isEqualTo(isSelected);
     }
 
+    @Nested
+    @KernelTest
+    class WithNamespaces {
+        @Test
+        void a_class_that_leaves_a_carrier_thread_in_a_network_namespace_does_not_break_the_next_class()
+                throws Exception {
+            run("", LeavesCarrierInNamespace.class, UsesLoopback.class).printSummary(true);
+
+            assertThat(output.toString(StandardCharsets.UTF_8)).endsWith("\n2 passed, 0 failed, 0 skipped\n");
+        }
+    }
+
     private Report run(String names, Class<?>... classes) throws Exception {
         List<String> worker = BuiltProgram.commandForClass(Worker.class);
         worker.addAll(1, List.of("-Dweir.excluded=slow", "-Dweir.tests=" + names));
@@ -215,5 +235,29 @@ class RunnerTest {
 
         @Test
         void a_test_that_is_excluded_by_name() {}
+    }
+
+    @Tag("alone")
+    static class LeavesCarrierInNamespace {
+        @Test
+        void starts_the_first_virtual_thread_of_the_jvm() throws Exception {
+            try (Namespaces namespaces = new Namespaces("runner")) {
+                NetworkNamespace.run(namespaces.create("other"), () -> Thread.startVirtualThread(() -> {}))
+                        .join();
+            }
+        }
+    }
+
+    @Tag("alone")
+    static class UsesLoopback {
+        @Test
+        void connects_from_a_virtual_thread() throws Exception {
+            try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                    ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+                    Socket client = threads.submit(() -> new Socket(server.getInetAddress(), server.getLocalPort()))
+                            .get()) {
+                assertThat(client.isConnected()).isTrue();
+            }
+        }
     }
 }

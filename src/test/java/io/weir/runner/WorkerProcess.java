@@ -2,9 +2,11 @@
 package io.weir.runner;
 
 import io.weir.runner.Event.Kind;
+import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -50,6 +52,11 @@ final class WorkerProcess {
                 log.println(Event.quote(line));
                 Optional<Event> event = Event.find(line);
                 if (event.isPresent() && event.get().kind() == Kind.FINISHED) {
+                    if (hasPoolThreadInOtherNamespace()) {
+                        log.println("the JVM is replaced, because a shared thread is in another network namespace");
+                        stop();
+                        process = null;
+                    }
                     return;
                 }
                 event.ifPresent(results);
@@ -58,6 +65,27 @@ final class WorkerProcess {
         results.accept(
                 new Event(Kind.FAILED, type.getSimpleName() + ": the JVM exited with code " + process.waitFor()));
         process = null;
+    }
+
+    /**
+     * Whether a carrier of virtual threads, or a thread of the common pool, has inherited a test's network namespace from
+     * the thread that created it. Later tests would open some of their sockets in that namespace.
+     */
+    private boolean hasPoolThreadInOtherNamespace() {
+        Path jvm = Path.of("/proc", Long.toString(process.pid()));
+        File[] threads = jvm.resolve("task").toFile().listFiles();
+        return threads != null
+                && Stream.of(threads).anyMatch(thread -> isPoolThreadInOtherNamespace(jvm, thread.toPath()));
+    }
+
+    private static boolean isPoolThreadInOtherNamespace(Path jvm, Path thread) {
+        try {
+            return !Files.isSameFile(jvm.resolve("ns/net"), thread.resolve("ns/net"))
+                    && Files.readString(thread.resolve("comm"), StandardCharsets.ISO_8859_1)
+                            .startsWith("ForkJoinPool");
+        } catch (IOException threadHasExited) {
+            return false;
+        }
     }
 
     private void start() throws IOException {
