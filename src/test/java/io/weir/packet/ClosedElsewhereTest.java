@@ -133,6 +133,26 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
         }
     }
 
+    /** The client's FIN may have gone through a peer that died before it replicated the connection. */
+    @Test
+    void a_connection_that_was_picked_up_mid_stream_gets_keepalive_probes_after_a_fin() {
+        runReplicating(Family.V4, script -> {
+            script.path()
+                    .process(
+                            Hook.XDP, Side.CLIENTS, script.tcp(CLIENT, VIP, ACK).frame(), 0);
+            for (int flags : new int[] {ACK, FIN | ACK}) {
+                script.path()
+                        .process(
+                                Hook.XDP,
+                                Side.SERVERS,
+                                script.tcp(TARGET, CLIENT, flags).frame(),
+                                0);
+            }
+            assertFlow(script, State.ESTABLISHED, TARGET_FIN);
+            assertThat(probesAfterIdle(script)).isEqualTo(3);
+        });
+    }
+
     @Test
     void keepalive_probes_stop_after_a_reply_or_a_reset() {
         runReplicating(Family.V4, script -> {
