@@ -164,6 +164,14 @@ __noinline enum step find_shadow_of_request(hook_context *context, struct scratc
 	return STEP_TRACK_UNCONFIRMED_REQUEST;
 }
 
+/* Whether a packet is an RST in answer to one of Weir's probes, which all have the acknowledgment number 0. */
+static __always_inline bool rejects_probe(hook_context *context, const struct packet *packet)
+{
+	const struct tcphdr *tcp = packet->tcp_flags & TCP_RST ? tcp_header(context, packet) : NULL;
+
+	return tcp && !tcp->seq;
+}
+
 /*
  * Handles a non-SYN TCP packet that has no flow. The listener may adopt the connection mid-stream, for example because
  * the connection began on a node that has died.
@@ -176,6 +184,12 @@ static __always_inline enum step pick_up(hook_context *context, struct scratch *
 		return STEP_FIND_CONFIRMED;
 	if (find_deleted(context, scratch))
 		return STEP_TRACK_DELETED;
+	/*
+	 * The client may have a direct connection to a target from this port, see unknown_reply.h. A new flow
+	 * would capture the replies of that connection.
+	 */
+	if (rejects_probe(context, &scratch->packet))
+		return refuse(scratch, REASON_FLOW_PENDING);
 	if (!(service->flags & SERVICE_HAS_VIP)) {
 		/*
 		 * A packet without a flow normally goes to the kernel, which answers with an RST if no socket matches.

@@ -20,6 +20,7 @@
 #include "select/rejection.h"
 #include "trace.h"
 #include "two_masters.h"
+#include "unknown_reply.h"
 
 /* The value of PACKET_OTHERHOST. Including <linux/if_packet.h> would pull in the C library. */
 #define PACKET_TO_OTHER_HOST 3
@@ -187,6 +188,8 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 		return drop(REASON_TOO_BIG);
 	if (scratch->reason == REASON_CONNECTION_UNKNOWN)
 		wait_for_replica(scratch);
+	if (!egress && (scratch->reason == REASON_NOT_SERVICE || scratch->reason == REASON_NO_FLOW))
+		track_unknown_connection(context, scratch);
 	if (!egress && is_drop(scratch->reason) && is_rejected(&scratch->packet, scratch->reason))
 		return reject(context, scratch);
 	return tc_refuse(context, scratch);

@@ -81,6 +81,7 @@ WEIR_ASSERT_SIZE(struct budget, 8);
  */
 enum budget_number {
 	BUDGET_TRACE = FAILURE_KINDS,
+	BUDGET_UNKNOWN_REPLY,
 	BUDGETS,
 };
 

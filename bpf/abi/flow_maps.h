@@ -95,6 +95,14 @@ struct {
 	__type(value, struct direct_connection);
 } direct_connections SEC(".maps");
 
+/* When a reply without a flow was reported to user space; see unknown_reply.h. Keyed by the reply's 5-tuple. */
+struct {
+	__uint(type, BPF_MAP_TYPE_LRU_HASH);
+	__uint(max_entries, 8192);
+	__type(key, struct flow_key);
+	__type(value, __u32);
+} unknown_replies SEC(".maps");
+
 /*
  * The connections that health checks open to targets in direct server return (DSR) mode. User space creates each
  * element, and the data path updates it.

@@ -221,6 +221,8 @@ enum event_type {
 	EVENT_CLOSE_FLAGS = 3, /* the flow's FIN or RST flags have changed */
 	/* Asks user space to send keepalive probes, see flow/probe.h. Sent even without SETTINGS_EVENTS. */
 	EVENT_PROBE_DUE = 4,
+	/* A reply has no flow, see unknown_reply.h. The fields vip and vip_port hold the target. */
+	EVENT_UNKNOWN_REPLY = 5,
 };
 
 /* An event that reports a change in a flow to user space. The flow's target is identified by its index. */

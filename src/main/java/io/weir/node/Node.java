@@ -24,6 +24,7 @@ import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
+import io.weir.model.Flow;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.Settings.OnStop;
@@ -65,6 +66,7 @@ import io.weir.stats.FlowStream;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.diagnosis.Diagnosis;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -184,7 +186,7 @@ public final class Node implements AutoCloseable {
                 new FailureLog(resources.add(dataplane.failures(lookup), KernelFailures::close)), FailureLog::close);
         this.statistics = resources.add(
                 new FlowStatistics(dataplane.events(), lookup, failures, replication), FlowStatistics::close);
-        EndpointProbes.start(scheduler, statistics.stream());
+        EndpointProbes.start(scheduler, statistics.stream(), this::listenersToProbe);
         this.connections = new TrackedConnections(dataplane, lookup);
         KernelInspection inspection = resources.add(dataplane.inspection(lookup), KernelInspection::close);
         this.diagnosis = new Diagnosis(engine::snapshot, inspection, failures, counts);
@@ -262,6 +264,12 @@ public final class Node implements AutoCloseable {
                 .onAddressChange(dataplane::writeOwnAddresses)
                 .onIpv6AddressChange(NeighbourSolicitations::repeatUnanswered)
                 .start(fixedTargets);
+    }
+
+    private List<Flow.Peer> listenersToProbe(Flow.Peer target) {
+        return clusterService
+                .map(cluster -> cluster.listenersToProbe(target, engine.snapshot()))
+                .orElse(List.of());
     }
 
     private void onDiscovered(Event.Discovered event) {

@@ -160,8 +160,9 @@ public final class FlowStream implements AutoCloseable {
             case RawEvent.ProbeDue due -> {
                 Flow.Peer from = event.source().map(TranslatedSource::peer).orElse(event.client());
                 var target = connection.place().filter(_ -> event.directReturn().isEmpty());
-                probes.tell(new ProbeRequest(event.client(), event.vip(), from, target, due.isDeleted()));
+                probes.tell(new KnownConnection(event.client(), event.vip(), from, target, due.isDeleted()));
             }
+            case RawEvent.UnknownReply _ -> probes.tell(new UnknownConnection(event.client(), event.vip()));
         }
     }
 
@@ -174,14 +175,21 @@ public final class FlowStream implements AutoCloseable {
         }
     }
 
+    /** The data path's request to send TCP probes on a connection. */
+    public sealed interface ProbeRequest {}
+
+    /** A connection that has no flow, so its VIP is unknown; see {@code bpf/unknown_reply.h}. */
+    public record UnknownConnection(Flow.Peer client, Flow.Peer target) implements ProbeRequest {}
+
     /**
-     * A request to send TCP keepalives on a connection; see {@code bpf/flow/probe.h}.
+     * A connection that has a flow; see {@code bpf/flow/probe.h}.
      *
      * @param source the client as the target sees it
      * @param target empty if the target is unknown or the connection uses direct server return
      * @param isDeleted true if this node has deleted the connection and must reset both ends. Weir learns the sequence
      *     numbers for the RSTs from the keepalive replies
      */
-    public record ProbeRequest(
-            Flow.Peer client, Flow.Peer vip, Flow.Peer source, Optional<Endpoint> target, boolean isDeleted) {}
+    public record KnownConnection(
+            Flow.Peer client, Flow.Peer vip, Flow.Peer source, Optional<Endpoint> target, boolean isDeleted)
+            implements ProbeRequest {}
 }

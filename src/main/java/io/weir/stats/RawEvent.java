@@ -53,4 +53,7 @@ public record RawEvent(
      *     RSTs from the keepalive replies
      */
     public record ProbeDue(boolean isDeleted) implements Change {}
+
+    /** A target's reply to {@code client} matches no flow. In this event, {@code vip} holds the target. */
+    public record UnknownReply() implements Change {}
 }

@@ -159,6 +159,7 @@ public final class DataPathTables implements AutoCloseable {
                 map(MapShape.PERSISTENCE),
                 stored -> List.of(PoolAbi.Persistence.SINCE, PoolAbi.Persistence.EXPIRES)
                         .forEach(time -> backdate(time, stored, jiffies)));
+        rewrite(map(MapShape.UNKNOWN_REPLIES), time -> time.set(JAVA_INT, 0, time.get(JAVA_INT, 0) - (int) jiffies));
         ageHops(jiffies);
         limits.perSource()
                 .ifPresent(rate ->
@@ -204,7 +205,12 @@ public final class DataPathTables implements AutoCloseable {
                 totals.delete(key);
             }
         });
-        List.of(MapShape.FRAGMENTS, MapShape.SOURCE_LIMITS, MapShape.INVITATIONS, MapShape.DIRECT_CONNECTIONS)
+        List.of(
+                        MapShape.FRAGMENTS,
+                        MapShape.SOURCE_LIMITS,
+                        MapShape.INVITATIONS,
+                        MapShape.DIRECT_CONNECTIONS,
+                        MapShape.UNKNOWN_REPLIES)
                 .forEach(name -> deleteAll(map(name)));
         try (Arena arena = Arena.ofConfined()) {
             map(MapShape.SHADOW_STATE)

@@ -134,7 +134,10 @@ enum Feature {
     ADDRESS_HOOK(Kind.NEWER_SITE),
 
     /** The active node goes into standby while a draining server still has connections. */
-    DRAIN_FAILOVER(Kind.NEWER_EVENT);
+    DRAIN_FAILOVER(Kind.NEWER_EVENT),
+
+    /** See {@link UnreplicatedFailover}. */
+    UNREPLICATED_FAILOVER(Kind.NEWER_EVENT);
 
     /**
      * The categories of features. Five of them apply to a single service: MODE, FAMILY, OPTION, NEWER_OPTION and
@@ -246,6 +249,7 @@ enum Feature {
             // - BGP: Weir refuses such a configuration.
             // - TWO_MASTERS: that test relies on ARP, but the hook script replaces ARP with static neighbour entries.
             case ADDRESS_HOOK -> List.of(BGP, TWO_MASTERS);
+            case UNREPLICATED_FAILOVER -> List.of(BGP); // the event needs a NAT service
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);
             case PROXY_V1 -> List.of(PROXY_V2);

@@ -53,10 +53,13 @@ record Scenario(
                         service -> new Service(service.number(), union(service.features(), List.of(feature))));
             }
         }
-        return new Scenario(seed, features, events, services, false)
+        Scenario scenario = new Scenario(seed, features, events, services, false)
                 .withConfigFaults()
                 .withNewerEvents()
                 .withOptionalEvent(Feature.DRAIN_FAILOVER);
+        return services.stream().anyMatch(UnreplicatedFailover::appliesTo)
+                ? scenario.withEvents(List.of(Feature.UNREPLICATED_FAILOVER), random)
+                : scenario;
     }
 
     /**

@@ -197,6 +197,7 @@ final class ScenarioRunner {
             case RELOAD, REVISION -> new ServerEvents(site, history, Configuration.REMOVED_SERVER).reconfigure();
             case DRAIN -> serverEvents.drain();
             case DRAIN_FAILOVER -> serverEvents.drainDuringFailover();
+            case UNREPLICATED_FAILOVER -> new UnreplicatedFailover(site, traffic).run();
             case SERVER_DIES, SERVER_STOPS_LISTENING -> serverEvents.fail(event == Feature.SERVER_DIES);
             case FORCE_UNHEALTHY -> serverEvents.forceUnhealthy();
             case DELETE_CONNECTIONS -> serverEvents.deleteConnections();

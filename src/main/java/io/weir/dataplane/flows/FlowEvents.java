@@ -87,6 +87,7 @@ public final class FlowEvents implements EventSource {
                         jiffies.duration(Event.IDLE.get(record)),
                         flags);
             case NodeAbi.EVENT_PROBE_DUE -> new RawEvent.ProbeDue((flags & FlowAbi.FLOW_DELETED) != 0);
+            case NodeAbi.EVENT_UNKNOWN_REPLY -> new RawEvent.UnknownReply();
             default -> end(record, flags);
         };
     }

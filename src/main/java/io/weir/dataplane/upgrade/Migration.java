@@ -74,6 +74,7 @@ final class Migration {
             MapShape.FLOW_ORDERS,
             MapShape.ORDER_SCRATCH,
             MapShape.FAILURE_MARKS,
+            MapShape.UNKNOWN_REPLIES,
             MapShape.BUDGETS,
             MapShape.FAILURES,
             MapShape.TRACES,

@@ -5,16 +5,24 @@ import io.weir.engine.Scheduler;
 import io.weir.linux.KernelException;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.Flow;
+import io.weir.model.Subscription;
 import io.weir.stats.FlowStream;
+import io.weir.stats.FlowStream.KnownConnection;
 import io.weir.stats.FlowStream.ProbeRequest;
+import io.weir.stats.FlowStream.UnknownConnection;
+import java.time.Duration;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Sends TCP probes to find out whether the client and the target still have a connection. A probe is an empty segment
  * with a wrong sequence number. The receiver answers with an ACK if it has the connection, and otherwise with an RST
- * (RFC 9293, section 3.10.7.4). {@code bpf/flow/probe.h} and {@code bpf/deleted.h} handle the answers.
+ * (RFC 9293, section 3.10.7.4). {@code bpf/flow/probe.h}, {@code bpf/unknown_reply.h} and {@code bpf/deleted.h} handle the answers.
  *
  * <p>The client is probed with a SYN-ACK, which NATs and firewalls take for a retransmission and let through. They
  * would drop a plain ACK with a wrong sequence number.
@@ -28,16 +36,59 @@ public final class EndpointProbes {
     /** The size of the queue of probe requests. If a request is dropped, the data path repeats it later. */
     private static final int QUEUE_CAPACITY = 65_536;
 
+    /**
+     * When to probe the client of a connection without a flow, counted from the report. The first probe leaves a late
+     * replica time to arrive, because the client's answer could otherwise be sent to the wrong target. The later probes
+     * cover packet loss, and the second for which {@code bpf/flow/late_replica.h} delays a reset.
+     */
+    private static final List<Duration> UNKNOWN_CONNECTION_DELAYS =
+            List.of(Duration.ofSeconds(1), Duration.ofMillis(2500), Duration.ofSeconds(4));
+
+    private record DelayedProbe(long dueNanos, UnknownConnection connection) {}
+
+    private final Queue<DelayedProbe> delayed =
+            new PriorityQueue<>((one, other) -> Long.signum(one.dueNanos() - other.dueNanos()));
+    private final Function<Flow.Peer, List<Flow.Peer>> listenersOfTarget;
     private boolean hasWarned;
 
-    private EndpointProbes() {}
-
-    /** Call this in the node's network namespace, before the event stream starts. */
-    public static void start(Scheduler scheduler, FlowStream events) {
-        scheduler.consume("probes", events.subscribeToProbes(QUEUE_CAPACITY), new EndpointProbes()::probe);
+    private EndpointProbes(Function<Flow.Peer, List<Flow.Peer>> listenersOfTarget) {
+        this.listenersOfTarget = listenersOfTarget;
     }
 
-    private void probe(ProbeRequest request) {
+    /**
+     * Call this in the node's network namespace, before the event stream starts.
+     *
+     * @param listenersOfTarget returns the VIPs and ports from which to probe the client of a connection without a flow
+     */
+    public static void start(
+            Scheduler scheduler, FlowStream events, Function<Flow.Peer, List<Flow.Peer>> listenersOfTarget) {
+        Subscription<ProbeRequest> requests = events.subscribeToProbes(QUEUE_CAPACITY);
+        EndpointProbes probes = new EndpointProbes(listenersOfTarget);
+        scheduler.loop("probes", () -> probes.handleNext(requests));
+    }
+
+    /** Waits for a request or for the next delayed probe, whichever comes first. */
+    private void handleNext(Subscription<ProbeRequest> requests) throws InterruptedException {
+        DelayedProbe next = delayed.peek();
+        Duration wait = next == null ? Duration.ofMinutes(1) : Duration.ofNanos(next.dueNanos() - System.nanoTime());
+        if (wait.isPositive()) {
+            requests.next(wait).ifPresent(this::handle);
+        } else {
+            UnknownConnection connection = delayed.remove().connection();
+            listenersOfTarget.apply(connection.target()).forEach(vip -> probeClient(vip, connection.client()));
+        }
+    }
+
+    private void handle(ProbeRequest request) {
+        switch (request) {
+            case KnownConnection connection -> probeBothEnds(connection);
+            case UnknownConnection connection ->
+                UNKNOWN_CONNECTION_DELAYS.forEach(
+                        delay -> delayed.add(new DelayedProbe(System.nanoTime() + delay.toNanos(), connection)));
+        }
+    }
+
+    private void probeBothEnds(KnownConnection request) {
         request.target().ifPresent(target -> {
             int zone = target.zone()
                     .map(name -> NetworkInterfaces.index(name).orElse(0))
@@ -45,7 +96,11 @@ public final class EndpointProbes {
             int flags = request.isDeleted() ? TcpSegment.SYN : TcpSegment.ACK;
             send(request.source(), new Flow.Peer(target.address(), target.port()), zone, flags);
         });
-        send(request.vip(), request.client(), 0, TcpSegment.SYN | TcpSegment.ACK);
+        probeClient(request.vip(), request.client());
+    }
+
+    private void probeClient(Flow.Peer vip, Flow.Peer client) {
+        send(vip, client, 0, TcpSegment.SYN | TcpSegment.ACK);
     }
 
     private void send(Flow.Peer from, Flow.Peer to, int zone, int flags) {

@@ -20,6 +20,7 @@ import io.weir.flow.ReplicationStatus;
 import io.weir.flow.ReplicationThread;
 import io.weir.model.Change;
 import io.weir.model.Cluster;
+import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import io.weir.model.Plural;
@@ -64,6 +65,7 @@ public final class ClusterService implements AutoCloseable {
     private Snapshot snapshot = Snapshot.NONE;
     private volatile Supplier<Optional<String>> revisionBlocker = Optional::empty;
 
+    private final UnreplicatedConnections unreplicated = new UnreplicatedConnections();
     private final OrphanWait orphans = new OrphanWait(this::queryOrphans);
 
     private ClusterService(NodeId self, Cluster settings, boolean resumed) {
@@ -159,9 +161,18 @@ public final class ClusterService implements AutoCloseable {
      * idle connections. Active connections need no help, because their next packet triggers the takeover.
      */
     public synchronized void networkChanged() {
-        flows.ifPresent(thread -> thread.addresses(HostAddresses.read().ethernet().keySet().stream()
-                .filter(address -> !address.isLinkLocal())
-                .collect(Collectors.toUnmodifiableSet())));
+        flows.ifPresent(thread -> {
+            Set<IpAddress> addresses = HostAddresses.read().ethernet().keySet().stream()
+                    .filter(address -> !address.isLinkLocal())
+                    .collect(Collectors.toUnmodifiableSet());
+            thread.addresses(addresses);
+            unreplicated.updateAddresses(addresses, System.nanoTime());
+        });
+    }
+
+    /** See {@link UnreplicatedConnections#listenersOf}. */
+    public List<Flow.Peer> listenersToProbe(Flow.Peer target, Snapshot current) {
+        return unreplicated.listenersOf(target, current.proxies(), System.nanoTime());
     }
 
     /** Call this when the {@code :address-hook} script has moved addresses to this host. Notifies flow replication. */
