@@ -87,7 +87,7 @@ struct flow_order {
 	 */
 	__u8 flags;
 	__u8 answered;
-	__u8 pad;
+	__u8 probes;
 	__u32 index;   /* the target's index */
 	union {
 		__u32 acknowledgment;  /* the value of flow.acknowledgment */

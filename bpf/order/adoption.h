@@ -107,7 +107,7 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.state = order->state;
 	entry->flow.flags = order->flags;
 	entry->flow.answered = order->answered;
-	entry->flow.owner = 0;
+	entry->flow.probes = is_in(HALF_OPEN, order->state) ? 0 : order->probes;
 	entry->flow.target = index;
 	/*
 	 * This field is a union, and an older Weir may have left it unset for UDP. So write defaults for UDP:

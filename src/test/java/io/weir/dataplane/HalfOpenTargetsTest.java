@@ -152,6 +152,7 @@ class HalfOpenTargetsTest {
                 0,
                 0,
                 OldFlow.NO_TOTALS,
-                translation);
+                translation,
+                0);
     }
 }

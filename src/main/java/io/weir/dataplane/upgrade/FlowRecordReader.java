@@ -35,6 +35,7 @@ final class FlowRecordReader implements OldFlowReader {
 
     private final MapSets.Opened source;
     private final boolean hasCurrentLayout;
+    private final boolean hasProbes;
 
     /** @throws DataplaneException if the record layout is unknown to this version */
     FlowRecordReader(MapSets.Opened source) {
@@ -49,6 +50,7 @@ final class FlowRecordReader implements OldFlowReader {
                     0);
         }
         this.hasCurrentLayout = isCurrentLayout(storedLayout);
+        this.hasProbes = storedLayout.equals(FlowAbi.Flow.LAYOUT);
     }
 
     static boolean isKnown(Layout record) {
@@ -61,7 +63,7 @@ final class FlowRecordReader implements OldFlowReader {
     /** Whether the given layout equals the current flow record layout, with or without the field {@code probes}. */
     private static boolean isCurrentLayout(Layout record) {
         List<Field> thirdRelease = new ArrayList<>(FlowAbi.Flow.LAYOUT.fields());
-        // Weir's third release lacks the field "probes". That is harmless, because an upgrade never reads the field.
+        // Weir's third release lacks the field "probes".
         thirdRelease.removeIf(field -> field.name().equals("probes"));
         return record.equals(FlowAbi.Flow.LAYOUT) || record.fields().equals(thirdRelease);
     }
@@ -72,8 +74,9 @@ final class FlowRecordReader implements OldFlowReader {
             FlowTotals totals = new FlowTotals(source.map(MapShape.TOTALS), arena);
             FlowTable.walkRecords(source.map(MapShape.FLOWS), stored -> {
                 if (stored.state() != FlowState.SHADOWED && stored.state() != FlowState.NONE) {
+                    int probes = hasProbes ? stored.getInt(FlowAbi.Flow.PROBES) : 0;
                     Optional<Flow.Totals> counts = hasCurrentLayout ? totals.of(stored) : totals.of(stored, 0);
-                    consumer.accept(flow(stored, counts.orElse(OldFlow.NO_TOTALS), translation(stored)));
+                    consumer.accept(flow(stored, counts.orElse(OldFlow.NO_TOTALS), translation(stored), probes));
                 }
                 return true;
             });
@@ -84,7 +87,7 @@ final class FlowRecordReader implements OldFlowReader {
     public void forEachReplica(ObjIntConsumer<OldFlow> consumer) {
         FlowTable.walkRecords(source.map(MapShape.FLOWS), stored -> {
             if (stored.state() == FlowState.SHADOWED) {
-                consumer.accept(flow(stored, OldFlow.NO_TOTALS, translation(stored)), stored.owner());
+                consumer.accept(flow(stored, OldFlow.NO_TOTALS, translation(stored), 0), stored.owner());
             }
             return true;
         });
@@ -94,7 +97,7 @@ final class FlowRecordReader implements OldFlowReader {
         return hasCurrentLayout ? OldFlow.Translation.of(stored) : OldFlow.Translation.NONE;
     }
 
-    static OldFlow flow(StoredFlow stored, Flow.Totals totals, OldFlow.Translation translation) {
+    static OldFlow flow(StoredFlow stored, Flow.Totals totals, OldFlow.Translation translation, int probes) {
         return new OldFlow(
                 stored.client(),
                 stored.vip(),
@@ -110,7 +113,8 @@ final class FlowRecordReader implements OldFlowReader {
                 stored.get(FlowAbi.Flow.SEEN),
                 stored.get(FlowAbi.Flow.CREATED),
                 totals,
-                translation);
+                translation,
+                probes);
     }
 
     @Override

@@ -281,7 +281,7 @@ final class Migration {
                     && migrations.stream()
                             .noneMatch(
                                     other -> other.flows.contains(stored.client(), stored.vip(), stored.protocol()))) {
-                batch.add(FlowRecordReader.flow(stored, OldFlow.NO_TOTALS, OldFlow.Translation.of(stored)));
+                batch.add(FlowRecordReader.flow(stored, OldFlow.NO_TOTALS, OldFlow.Translation.of(stored), 0));
             }
             return true;
         });

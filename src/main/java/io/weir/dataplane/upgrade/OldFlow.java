@@ -29,7 +29,8 @@ public record OldFlow(
         long lastSeen,
         long created,
         Flow.Totals totals,
-        Translation translation) {
+        Translation translation,
+        int probes) {
 
     /**
      * How a flow's packets are rewritten. {@code source} is an index into the map of NAT source addresses. An upgrade
@@ -61,6 +62,7 @@ public record OldFlow(
         FlowOrder.STATE.set(command, newState.ordinal());
         FlowOrder.FLAGS.set(command, flags);
         FlowOrder.ANSWERED.set(command, answered);
+        FlowOrder.PROBES.set(command, probes);
         FlowOrder.INDEX.set(command, targetIndex);
         FlowOrder.ACKNOWLEDGMENT.set(command, acknowledgment);
         FlowOrder.SCALES.set(command, scales);

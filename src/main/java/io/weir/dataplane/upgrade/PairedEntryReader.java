@@ -83,7 +83,8 @@ final class PairedEntryReader implements OldFlowReader {
                     values.field("heard").get(value),
                     values.field("created").get(value),
                     OldFlow.NO_TOTALS,
-                    OldFlow.Translation.NONE);
+                    OldFlow.Translation.NONE,
+                    0);
             int owner = values.field("owner").getInt(value);
             if (owner != 0) { // skip deleted replicas, whose owner is 0
                 consumer.accept(replica, owner);
@@ -186,7 +187,8 @@ final class PairedEntryReader implements OldFlowReader {
                     (int) (replySeen - seen) > 0 ? replySeen : seen,
                     values.field("created").get(entry),
                     counts,
-                    OldFlow.Translation.NONE));
+                    OldFlow.Translation.NONE,
+                    0));
         }
 
         private Flow.Totals totals(Flow.Peer client, Flow.Peer vip, Flow.Peer target, int protocol) {
@@ -250,6 +252,7 @@ final class PairedEntryReader implements OldFlowReader {
                 seen,
                 layout.field("created").get(entry),
                 OldFlow.NO_TOTALS,
-                OldFlow.Translation.NONE);
+                OldFlow.Translation.NONE,
+                0);
     }
 }

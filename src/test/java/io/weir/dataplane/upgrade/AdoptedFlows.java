@@ -39,7 +39,8 @@ public final class AdoptedFlows {
                 -ageJiffies,
                 -ageJiffies,
                 OldFlow.NO_TOTALS,
-                OldFlow.Translation.NONE);
+                OldFlow.Translation.NONE,
+                0);
     }
 
     /** Inserts flows into the flow table that is pinned in the given directory. */

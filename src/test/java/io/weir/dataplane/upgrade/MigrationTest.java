@@ -120,7 +120,7 @@ class MigrationTest {
             long now = commands.now();
             Jiffies jiffies = initialize(objects, now);
             long idleJiffies = 2L * jiffies.hz();
-            insert(objects, commands, FlowState.SYN_SENT, now - idleJiffies);
+            insert(objects, commands, FlowState.SYN_SENT, now - idleJiffies, 0);
             Migration migration = new Migration(new MapSets.Opened(objects.maps(), true), objects, commands);
             migration.copyFlows();
             migration.copyChangedFlows(0);
@@ -142,12 +142,32 @@ class MigrationTest {
             Migration migration = new Migration(new MapSets.Opened(old.maps(), true), objects, commands);
 
             migration.copyFlows();
-            insert(old, oldCommands, FlowState.ESTABLISHED, commands.now() - 60L * jiffies.hz());
+            insert(old, oldCommands, FlowState.ESTABLISHED, commands.now() - 60L * jiffies.hz(), 0);
             migration.copyReplicas();
 
             List<FlowState> copied = new ArrayList<>();
             FlowTable.walkRecords(objects.map(MapShape.FLOWS), stored -> copied.add(stored.state()));
             assertThat(copied).containsExactly(FlowState.ESTABLISHED);
+        }
+    }
+
+    /** Without the mark, a connection whose first FIN went through the previous master would count as open for hours. */
+    @Test
+    void a_flow_that_was_taken_over_from_a_peer_stays_marked_for_keepalive_probes() {
+        try (BpfObjects old = LoadedObjects.load(StubPrograms.files(), new Sizes(1), Map.of());
+                BpfObjects objects = LoadedObjects.load(StubPrograms.files(), new Sizes(1), Map.of());
+                FlowCommands oldCommands = new FlowCommands(old);
+                FlowCommands commands = new FlowCommands(objects)) {
+            initialize(old, commands.now());
+            initialize(objects, commands.now());
+            insert(old, oldCommands, FlowState.ESTABLISHED, commands.now(), FlowAbi.PROBE_INHERITED);
+
+            new Migration(new MapSets.Opened(old.maps(), true), objects, commands).copyFlows();
+
+            List<Integer> probes = new ArrayList<>();
+            FlowTable.walkRecords(
+                    objects.map(MapShape.FLOWS), stored -> probes.add(stored.getInt(FlowAbi.Flow.PROBES)));
+            assertThat(probes).containsExactly(FlowAbi.PROBE_INHERITED);
         }
     }
 
@@ -162,7 +182,7 @@ class MigrationTest {
     }
 
     /** Inserts a connection whose only packet arrived at the given time. */
-    private static void insert(BpfObjects objects, FlowCommands commands, FlowState state, long lastSeen) {
+    private static void insert(BpfObjects objects, FlowCommands commands, FlowState state, long lastSeen, int probes) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment target = TargetAbi.Target.LAYOUT.allocate(arena);
             TargetAbi.Target.FAMILY.set(target, BaseAbi.FAMILY_V4);
@@ -185,7 +205,8 @@ class MigrationTest {
                 lastSeen,
                 lastSeen,
                 OldFlow.NO_TOTALS,
-                OldFlow.Translation.NONE);
+                OldFlow.Translation.NONE,
+                probes);
         List<Integer> results = new ArrayList<>();
         long now = commands.now();
         FlowCommands.Batch<OldFlow> batch = commands.batch(
