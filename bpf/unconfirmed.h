@@ -164,10 +164,14 @@ __noinline enum step find_shadow_of_request(hook_context *context, struct scratc
 	return STEP_TRACK_UNCONFIRMED_REQUEST;
 }
 
-/* Whether a packet is an RST in answer to one of Weir's probes, which all have the acknowledgment number 0. */
-static __always_inline bool rejects_probe(hook_context *context, const struct packet *packet)
+/*
+ * Whether a packet is an RST that answers one of Weir's probes. Probes have the acknowledgment number 0, so that RST has
+ * the sequence number 0. So does an RST that refuses a SYN, but that one also has the ACK flag.
+ */
+static __always_inline bool is_probe_reset(hook_context *context, const struct packet *packet)
 {
-	const struct tcphdr *tcp = packet->tcp_flags & TCP_RST ? tcp_header(context, packet) : NULL;
+	const bool is_bare_reset = (packet->tcp_flags & (TCP_RST | TCP_ACK)) == TCP_RST;
+	const struct tcphdr *tcp = is_bare_reset ? tcp_header(context, packet) : NULL;
 
 	return tcp && !tcp->seq;
 }
@@ -184,12 +188,6 @@ static __always_inline enum step pick_up(hook_context *context, struct scratch *
 		return STEP_FIND_CONFIRMED;
 	if (find_deleted(context, scratch))
 		return STEP_TRACK_DELETED;
-	/*
-	 * The client may have a direct connection to a target from this port, see unknown_reply.h. A new flow
-	 * would capture the replies of that connection.
-	 */
-	if (rejects_probe(context, &scratch->packet))
-		return refuse(scratch, REASON_FLOW_PENDING);
 	if (!(service->flags & SERVICE_HAS_VIP)) {
 		/*
 		 * A packet without a flow normally goes to the kernel, which answers with an RST if no socket matches.
@@ -200,6 +198,9 @@ static __always_inline enum step pick_up(hook_context *context, struct scratch *
 
 		return refuse(scratch, must_wait ? REASON_FLOW_PENDING : REASON_NO_FLOW);
 	}
+	/* A flow for this RST would capture the replies of a direct connection from the same port (unknown_reply.h). */
+	if (is_probe_reset(context, &scratch->packet))
+		return refuse(scratch, REASON_FLOW_PENDING);
 	/*
 	 * During an upgrade, drop the packet rather than guess its target: its flow may not have been copied to the new
 	 * table yet, and a wrong target would reset the connection. Listeners that use plain hashing without retries

@@ -7,12 +7,12 @@
  *
  * 1. A reply matches no flow. This node reports it, and passes it on untranslated. The reply must not be dropped: it
  *    may belong to a direct connection (flow/direct.h) whose client reaches the target by another route.
- * 2. A client of the VIP has no socket for that reply, and sends the target an RST. This node drops the RST.
- * 3. User space probes the client from each VIP that leads to the target (EndpointProbes.java).
- * 4. The client answers the right probe with an ACK, and pick_up() creates the flow.
+ * 2. If this node has just become master, user space probes the client from each VIP that leads to the target
+ *    (EndpointProbes.java).
+ * 3. The client answers the probe from its connection's VIP with an ACK, and pick_up() creates the flow.
  *
- * If the RST reaches the target by another route, the target answers the ACK with an RST. The connection then breaks,
- * but the client does not hang.
+ * The client has no socket for the untranslated reply. If the client's RST reaches the target, the target answers the
+ * later ACK with an RST. The connection then breaks, but the client does not hang.
  */
 #ifndef WEIR_UNKNOWN_REPLY_H
 #define WEIR_UNKNOWN_REPLY_H
@@ -23,8 +23,7 @@
 #include "output/guard.h"
 
 #define UNKNOWN_REPLIES_PER_SECOND 5000 /* leaves room in the ring buffer for the events that replication needs */
-#define RECOVERY_SECONDS 5 /* user space sends its last probe after 4 s */
-#define REPORT_INTERVAL_SECONDS 60 /* a later connection may have the same addresses and ports */
+#define REPORT_INTERVAL_SECONDS 10 /* for each connection; the probes for one report take 4 s */
 
 static __always_inline void report_unknown_reply(const struct packet *packet)
 {
@@ -45,7 +44,7 @@ static __always_inline void report_unknown_reply(const struct packet *packet)
 	bpf_ringbuf_submit(event, 0);
 }
 
-/* Records and reports a TCP packet without a flow, if it is a target's reply to a remote client. */
+/* Reports a TCP packet without a flow, if it is a target's reply to a remote client. */
 __noinline int note_unknown_reply(hook_context *context, struct packet *packet)
 {
 	const struct settings *settings = settings_find();
@@ -56,7 +55,7 @@ __noinline int note_unknown_reply(hook_context *context, struct packet *packet)
 		return 0;
 	key = packet->key;
 	reported = bpf_map_lookup_elem(&unknown_replies, &key);
-	if (reported && elapsed(*reported, now) < REPORT_INTERVAL_SECONDS * settings->hz)
+	if (reported && now - *reported < REPORT_INTERVAL_SECONDS * settings->hz)
 		return 0;
 	if (!is_target(packet->family, key.source, key.source_port) || is_known_direct_reply(context, packet) ||
 	    !is_from_target_host(context, packet) ||
@@ -67,32 +66,14 @@ __noinline int note_unknown_reply(hook_context *context, struct packet *packet)
 	return 0;
 }
 
-/* Whether an RST answers an unknown reply whose connection may still be recovered. */
-__noinline bool resets_recoverable_connection(struct packet *packet)
+/* Whether an incoming packet that Weir passes on unchanged could be a reply of an unreplicated connection. */
+static __always_inline bool may_be_unknown_reply(const struct scratch *scratch)
 {
-	struct flow_key key = { .protocol = IPPROTO_TCP };
-	const __u32 *reported;
+	const struct packet *packet = &scratch->packet;
 
-	if (!packet)
-		return false;
-	key_reverse(&key, &packet->key);
-	reported = bpf_map_lookup_elem(&unknown_replies, &key);
-	return reported && elapsed(*reported, jiffies()) < RECOVERY_SECONDS * settings_find()->hz &&
-	       !bpf_map_lookup_elem(&direct_connections, &key);
-}
-
-/* Handles an incoming packet that is about to pass unchanged. May change scratch->reason to drop the packet. */
-static __always_inline void track_unknown_connection(hook_context *context, struct scratch *scratch)
-{
-	struct packet *packet = &scratch->packet;
-
-	if (!settings_find()->replicates || packet->key.protocol != IPPROTO_TCP ||
-	    packet->flags & PACKET_LATER_FRAGMENT || packet->tcp_flags & TCP_SYN)
-		return;
-	if (!(packet->tcp_flags & TCP_RST))
-		note_unknown_reply(context, packet);
-	else if (resets_recoverable_connection(packet))
-		scratch->reason = REASON_FLOW_PENDING;
+	return settings_find()->replicates && scratch->reason == REASON_NOT_SERVICE &&
+	       packet->key.protocol == IPPROTO_TCP && (packet->tcp_flags & (TCP_ACK | TCP_RST)) == TCP_ACK &&
+	       !(packet->flags & PACKET_LATER_FRAGMENT);
 }
 
 #endif

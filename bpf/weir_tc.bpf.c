@@ -188,8 +188,8 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 		return drop(REASON_TOO_BIG);
 	if (scratch->reason == REASON_CONNECTION_UNKNOWN)
 		wait_for_replica(scratch);
-	if (!egress && (scratch->reason == REASON_NOT_SERVICE || scratch->reason == REASON_NO_FLOW))
-		track_unknown_connection(context, scratch);
+	if (!egress && may_be_unknown_reply(scratch))
+		note_unknown_reply(context, &scratch->packet);
 	if (!egress && is_drop(scratch->reason) && is_rejected(&scratch->packet, scratch->reason))
 		return reject(context, scratch);
 	return tc_refuse(context, scratch);

@@ -95,7 +95,7 @@ struct {
 	__type(value, struct direct_connection);
 } direct_connections SEC(".maps");
 
-/* When a reply without a flow was reported to user space; see unknown_reply.h. Keyed by the reply's 5-tuple. */
+/* The time at which a reply without a flow was last reported; see unknown_reply.h. Keyed by the reply's 5-tuple. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 8192);

@@ -215,7 +215,7 @@ static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry
 	if (is_shadow && flags_mean_closing(&entry->flow, flags_of(word)))
 		word = flow_next(word, ON_ADOPT_CLOSING, 0);
 	flow_reset_for_confirm(&entry->flow, jiffies());
-	/* One FIN may have gone through a failed peer. DSR is left out, because its flows can be forged. */
+	/* Probe a picked-up flow, because a failed peer may have forwarded a FIN. Skip DSR flows, which can be forged. */
 	if (settings->replicates && is_in(PICKED_UP, entry->flow.state) && !is_forgeable(&entry->flow))
 		probe_inherited(&entry->flow);
 	entry->flow.state = state_of(word);

@@ -64,7 +64,7 @@ __noinline bool has_excess_priority_tags(hook_context *context, struct packet *p
 /*
  * Whether a packet comes from a target's host. Its source must be a target's address. It must also pass the reverse
  * path check, so that a client cannot spoof that address. This function is not inlined, because it needs a lot of stack
- * and has two callers.
+ * and has several callers.
  */
 __noinline bool is_from_target_host(hook_context *context, struct packet *packet)
 {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests a failover of NAT connections that the old master never replicated. After the failover, only the server sends.
- * The client can reach the server's own address, so the client's RST for an untranslated reply could reach it too.
+ * Like a host on the Internet, {@code client} has no route to the server's own address. The other two clients have one.
  */
 @LabTest
 class UnreplicatedConnectionTest {
@@ -40,6 +40,7 @@ class UnreplicatedConnectionTest {
 
     private static Lab lab;
     private static Host client;
+    private static Host routedClient;
     private static Host directClient;
     private static Host server;
     private static Host second;
@@ -49,6 +50,7 @@ class UnreplicatedConnectionTest {
     private static Connection toPortRange;
     private static Connection withHeader;
     private static Connection toWildcard;
+    private static Connection fromRoutedClient;
     private static Connection direct;
 
     @BeforeAll
@@ -67,15 +69,17 @@ class UnreplicatedConnectionTest {
         toPortRange = Connection.open(client, "192.0.2.80", 9500, 9500);
         withHeader = Connection.open(client, "192.0.2.80", 82, 8082);
         toWildcard = Connection.open(client, "192.0.2.80", 83, 8083);
+        fromRoutedClient = Connection.open(routedClient, "192.0.2.80", 80, 8080);
         direct = Connection.open(directClient, "10.0.0.21", 8080, 8080);
         // The PROXY header must arrive before the failover.
         assertThat(withHeader.serverEnd().getInputStream().read()).isEqualTo('\r');
 
         first.ip("link set eth0 down", "link set eth1 down");
         addFloatingAddresses(second);
-        List.of(client, directClient, server).forEach(host -> host.run("ip neighbour flush all"));
+        List.of(client, routedClient, directClient, server).forEach(host -> host.run("ip neighbour flush all"));
         // Send on all connections now, so that their recoveries overlap.
-        for (Connection connection : List.of(ipv4, ipv6, toSharedTarget, toPortRange, withHeader, toWildcard)) {
+        for (Connection connection :
+                List.of(ipv4, ipv6, toSharedTarget, toPortRange, withHeader, toWildcard, fromRoutedClient)) {
             connection.sendFromServer();
         }
     }
@@ -96,13 +100,18 @@ class UnreplicatedConnectionTest {
     }
 
     @Test
-    void a_connection_survives_if_several_proxies_have_its_target() throws IOException {
+    void a_connection_survives_if_several_proxies_share_its_target() throws IOException {
         toSharedTarget.assertClientReceivesAndAnswers();
     }
 
     @Test
     void a_connection_to_a_port_range_survives() throws IOException {
         toPortRange.assertClientReceivesAndAnswers();
+    }
+
+    @Test
+    void a_connection_is_reset_if_the_clients_rst_for_the_untranslated_reply_reaches_the_server() {
+        fromRoutedClient.assertClientIsReset();
     }
 
     @Test
@@ -150,7 +159,8 @@ class UnreplicatedConnectionTest {
         clientNetwork.connect(client, "192.0.2.10/24", "2001:db8::10/64");
         connect(serverNetwork, server, 21);
         server.defaultRoute("10.0.0.254", "fd00::254");
-        client.defaultRoute("192.0.2.80", "2001:db8::80");
+        routedClient = clientNetwork.addHost("routed", 12);
+        routedClient.defaultRoute("192.0.2.3");
         directClient = clientNetwork.addHost("direct", 11);
         directClient.defaultRoute("192.0.2.3");
         addFloatingAddresses(first);

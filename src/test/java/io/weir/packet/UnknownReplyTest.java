@@ -2,7 +2,6 @@
 package io.weir.packet;
 
 import static io.weir.packet.Role.CLIENT;
-import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
@@ -35,34 +34,31 @@ class UnknownReplyTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_unknown_connection_is_reported_once_a_minute(Family family) {
+    void an_unknown_connection_is_reported_every_ten_seconds(Family family) {
         runReplicating(family, script -> {
             UnknownConnection connection = new UnknownConnection(peer(script, CLIENT), peer(script, TARGET));
             sendReply(script);
             sendReply(script);
             assertThat(reports(script)).containsExactly(connection);
 
-            script.advanceTime(30);
+            script.advanceTime(5);
             sendReply(script);
             assertThat(reports(script)).isEmpty();
 
-            script.advanceTime(30);
+            script.advanceTime(5);
             sendReply(script);
             assertThat(reports(script)).containsExactly(connection);
         });
     }
 
-    @ParameterizedTest
-    @EnumSource(Family.class)
-    void the_clients_rst_is_dropped_only_while_the_connection_may_be_recovered(Family family) {
-        runReplicating(family, script -> {
-            sendReply(script);
-            script.fromClient(reset(script, CLIENT)).dropped(FLOW_PENDING);
-            script.fromClient(reset(script, OTHER_CLIENT)).passed(NOT_SERVICE);
-
-            script.advanceTime(5);
-            sendReply(script);
-            script.fromClient(reset(script, CLIENT)).passed(NOT_SERVICE);
+    /** The target retransmits its SYN-ACK if the handshake's last ACK was lost with the old master. */
+    @Test
+    void an_unknown_syn_ack_is_reported_but_an_unknown_rst_is_not() {
+        runReplicating(Family.V4, script -> {
+            script.fromTarget(script.tcp(TARGET, CLIENT, RST | ACK)).passed(NOT_SERVICE);
+            assertThat(reports(script)).isEmpty();
+            script.fromTarget(script.synAck(TARGET, CLIENT)).passed(NOT_SERVICE);
+            assertThat(reports(script)).hasSize(1);
         });
     }
 
@@ -71,16 +67,7 @@ class UnknownReplyTest extends PacketNamespaceTest {
         runReplicating(Family.V4, script -> {
             script.fromClient(script.tcp(CLIENT, TARGET, ACK)).passed(NOT_SERVICE);
             sendReply(script);
-            assertIgnored(script);
-        });
-    }
-
-    @Test
-    void an_rst_passes_once_the_connection_has_turned_out_to_be_direct() {
-        runReplicating(Family.V4, script -> {
-            sendReply(script);
-            script.fromClient(script.tcp(CLIENT, TARGET, ACK)).passed(NOT_SERVICE);
-            script.fromClient(reset(script, CLIENT)).passed(NOT_SERVICE);
+            assertThat(reports(script)).isEmpty();
         });
     }
 
@@ -88,7 +75,7 @@ class UnknownReplyTest extends PacketNamespaceTest {
     void a_reply_from_the_wrong_interface_is_ignored() {
         runReplicating(Family.V4, script -> {
             script.fromClient(script.tcp(TARGET, CLIENT, ACK)).passed(NOT_SERVICE);
-            assertIgnored(script);
+            assertThat(reports(script)).isEmpty();
         });
     }
 
@@ -96,7 +83,7 @@ class UnknownReplyTest extends PacketNamespaceTest {
     void a_node_that_does_not_replicate_ignores_unknown_replies() {
         run(Family.V4, Hook.INGRESS, Row.DEFAULT_CAPACITY, script -> {
             sendReply(script);
-            assertIgnored(script);
+            assertThat(reports(script)).isEmpty();
         });
     }
 
@@ -111,17 +98,21 @@ class UnknownReplyTest extends PacketNamespaceTest {
         }
     }
 
-    private static void assertIgnored(PacketScript script) {
-        script.fromClient(reset(script, CLIENT)).passed(NOT_SERVICE);
-        assertThat(reports(script)).isEmpty();
+    @Test
+    void an_rst_that_refuses_a_syn_is_not_mistaken_for_the_answer_to_a_probe() {
+        run(Family.V4, script -> {
+            script.path()
+                    .process(
+                            Hook.XDP,
+                            Side.CLIENTS,
+                            script.tcp(CLIENT, VIP, RST | ACK, 0, 1).frame(),
+                            0);
+            assertThat(script.halfOpen(CLIENT, VIP, TCP)).isPresent();
+        });
     }
 
     private static void sendReply(PacketScript script) {
         script.fromTarget(script.tcp(TARGET, CLIENT, ACK)).passed(NOT_SERVICE);
-    }
-
-    private static Packet reset(PacketScript script, Role client) {
-        return script.tcp(client, TARGET, RST);
     }
 
     private static Flow.Peer peer(PacketScript script, Role role) {

@@ -249,7 +249,7 @@ enum Feature {
             // - BGP: Weir refuses such a configuration.
             // - TWO_MASTERS: that test relies on ARP, but the hook script replaces ARP with static neighbour entries.
             case ADDRESS_HOOK -> List.of(BGP, TWO_MASTERS);
-            case UNREPLICATED_FAILOVER -> List.of(BGP); // the event needs a NAT service
+            case UNREPLICATED_FAILOVER -> List.of(BGP); // the event needs NAT, which conflicts with BGP
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);
             case PROXY_V1 -> List.of(PROXY_V2);

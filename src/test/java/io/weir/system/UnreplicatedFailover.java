@@ -65,12 +65,12 @@ record UnreplicatedFailover(Site site, Traffic traffic) {
                         .filter(connection -> !connection.wasServed())
                         .map(Connection::toString)
                         .findFirst());
-        // The history would excuse the loss of younger connections.
+        // Let the connections age, because the checker tolerates the loss of very new connections.
         ScenarioRunner.letTrafficRun();
         unprotectedPeriod.end();
         Runnable powerOff = () -> new NodeEvents(site, site.history).powerOff(Node::startAndAwait);
         if (site.scenario.has(ONE_SWITCH)) {
-            // A client's RST for an untranslated reply bypasses Weir, and ends the connection at the server.
+            // A client's RST for an untranslated reply reaches the server, and ends the connection.
             site.history.during(Rule.MAY_END, downloads::contains, powerOff);
         } else {
             withUnreachableServers(powerOff);

@@ -35,7 +35,7 @@ final class FlowRecordReader implements OldFlowReader {
 
     private final MapSets.Opened source;
     private final boolean hasCurrentLayout;
-    private final boolean hasProbes;
+    private final boolean hasProbesField;
 
     /** @throws DataplaneException if the record layout is unknown to this version */
     FlowRecordReader(MapSets.Opened source) {
@@ -50,7 +50,7 @@ final class FlowRecordReader implements OldFlowReader {
                     0);
         }
         this.hasCurrentLayout = isCurrentLayout(storedLayout);
-        this.hasProbes = storedLayout.equals(FlowAbi.Flow.LAYOUT);
+        this.hasProbesField = storedLayout.equals(FlowAbi.Flow.LAYOUT);
     }
 
     static boolean isKnown(Layout record) {
@@ -74,7 +74,7 @@ final class FlowRecordReader implements OldFlowReader {
             FlowTotals totals = new FlowTotals(source.map(MapShape.TOTALS), arena);
             FlowTable.walkRecords(source.map(MapShape.FLOWS), stored -> {
                 if (stored.state() != FlowState.SHADOWED && stored.state() != FlowState.NONE) {
-                    int probes = hasProbes ? stored.getInt(FlowAbi.Flow.PROBES) : 0;
+                    int probes = hasProbesField ? stored.getInt(FlowAbi.Flow.PROBES) : 0;
                     Optional<Flow.Totals> counts = hasCurrentLayout ? totals.of(stored) : totals.of(stored, 0);
                     consumer.accept(flow(stored, counts.orElse(OldFlow.NO_TOTALS), translation(stored), probes));
                 }

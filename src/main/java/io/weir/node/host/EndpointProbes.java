@@ -12,6 +12,7 @@ import io.weir.stats.FlowStream.ProbeRequest;
 import io.weir.stats.FlowStream.UnknownConnection;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.concurrent.ThreadLocalRandom;
@@ -37,12 +38,15 @@ public final class EndpointProbes {
     private static final int QUEUE_CAPACITY = 65_536;
 
     /**
-     * When to probe the client of a connection without a flow, counted from the report. The first probe leaves a late
-     * replica time to arrive, because the client's answer could otherwise be sent to the wrong target. The later probes
-     * cover packet loss, and the second for which {@code bpf/flow/late_replica.h} delays a reset.
+     * The delays from the report of an unknown connection to each probe. The first delay lets a late replica arrive,
+     * because the client's answer could otherwise go to the wrong target. The later probes cover packet loss, and the
+     * one-second wait in {@code bpf/flow/late_replica.h}.
      */
     private static final List<Duration> UNKNOWN_CONNECTION_DELAYS =
             List.of(Duration.ofSeconds(1), Duration.ofMillis(2500), Duration.ofSeconds(4));
+
+    /** Probes that are later than this are skipped, so that their queue stays bounded under overload. */
+    private static final Duration MAX_LATENESS = Duration.ofSeconds(5);
 
     private record DelayedProbe(long dueNanos, UnknownConnection connection) {}
 
@@ -67,13 +71,18 @@ public final class EndpointProbes {
         scheduler.loop("probes", () -> probes.handleNext(requests));
     }
 
-    /** Waits for a request or for the next delayed probe, whichever comes first. */
+    /** Handles the next request, or else a delayed probe that is due. Requests come first, so that none is lost. */
     private void handleNext(Subscription<ProbeRequest> requests) throws InterruptedException {
         DelayedProbe next = delayed.peek();
         Duration wait = next == null ? Duration.ofMinutes(1) : Duration.ofNanos(next.dueNanos() - System.nanoTime());
-        if (wait.isPositive()) {
-            requests.next(wait).ifPresent(this::handle);
-        } else {
+        if (wait.plus(MAX_LATENESS).isNegative()) {
+            delayed.remove();
+            return;
+        }
+        Optional<ProbeRequest> request = requests.next(wait);
+        if (request.isPresent()) {
+            handle(request.get());
+        } else if (next != null) {
             UnknownConnection connection = delayed.remove().connection();
             listenersOfTarget.apply(connection.target()).forEach(vip -> probeClient(vip, connection.client()));
         }

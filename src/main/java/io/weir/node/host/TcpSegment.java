@@ -37,7 +37,7 @@ public record TcpSegment(IpAddress source, int sourcePort, IpAddress destination
         int addressOffset = packet.position();
         packet.put(source.bytes()).put(destination.bytes());
         packet.putShort((short) sourcePort).putShort((short) destinationPort);
-        packet.putInt(sequence).putInt(0); // rejects_probe() in the data path relies on this acknowledgment number
+        packet.putInt(sequence).putInt(0); // is_probe_reset() in the data path expects the acknowledgment number 0
         packet.putShort((short) ((TCP_BYTES / 4) << 12 | flags)).putShort(Short.MAX_VALUE);
         // The checksum covers a pseudo-header of protocol, length and addresses (RFC 9293, section 3.1).
         int sum = TCP + TCP_BYTES;

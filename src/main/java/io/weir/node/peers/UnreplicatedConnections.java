@@ -30,8 +30,8 @@ final class UnreplicatedConnections {
      */
     static final Duration PROBING_PERIOD = Duration.ofMinutes(15);
 
-    /** The most probes for one reply. Thousands of listener ports can lead to one target. */
-    static final int MAX_PROBES = 64;
+    /** The most listeners from which one client is probed. Thousands of listener ports can lead to one target. */
+    static final int MAX_LISTENERS = 64;
 
     private final Map<IpAddress, Long> gainedAtNanos = new HashMap<>();
     private Optional<Set<IpAddress>> addresses = Optional.empty();
@@ -62,7 +62,7 @@ final class UnreplicatedConnections {
                         && status.proxy().listen().protocols().contains(Protocol.TCP))
                 .flatMap(status -> listenersOf(target, status, gained))
                 .distinct()
-                .limit(MAX_PROBES)
+                .limit(MAX_LISTENERS)
                 .toList();
     }
 

@@ -151,7 +151,7 @@ class MigrationTest {
         }
     }
 
-    /** Without the mark, a connection whose first FIN went through the previous master would count as open for hours. */
+    /** Without PROBE_INHERITED, a connection whose first FIN went through the previous master would count as open for hours. */
     @Test
     void a_flow_that_was_taken_over_from_a_peer_stays_marked_for_keepalive_probes() {
         try (BpfObjects old = LoadedObjects.load(StubPrograms.files(), new Sizes(1), Map.of());

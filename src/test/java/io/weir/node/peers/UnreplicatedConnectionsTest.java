@@ -47,11 +47,11 @@ class UnreplicatedConnectionsTest {
     void a_large_port_range_with_one_target_port_gets_a_limited_number_of_probes() {
         failOver();
         String proxy = ":listen {:address \"192.0.2.9\" :ports [\"1000-9000\"]} :default-target [\"10.0.0.1:8080\"]";
-        assertThat(listeners(proxy, 0)).hasSize(UnreplicatedConnections.MAX_PROBES);
+        assertThat(listeners(proxy, 0)).hasSize(UnreplicatedConnections.MAX_LISTENERS);
     }
 
     @Test
-    void the_addresses_that_a_node_has_at_its_start_are_no_failover() {
+    void addresses_present_at_startup_do_not_start_probing() {
         connections.updateAddresses(Set.of(OWN_ADDRESS, VIP), 0);
         assertThat(listeners(WEB, 0)).isEmpty();
     }
