@@ -303,7 +303,7 @@ static __always_inline void end_retries(struct flow_entry *entry)
 /* Counts a retry: the flow moves to another target, because its first target refused the SYN or did not answer. */
 static __always_inline void count_retry(__u32 proxy, __u32 target, bool was_silent)
 {
-	if (was_silent)
+	if (was_silent && !are_addresses_moving(settings_find()))
 		count_handshake(counters_of(target), proxy, target, HANDSHAKE_TIMED_OUT);
 	count_reason(REASON_RETRIED);
 }

@@ -142,7 +142,7 @@ static __always_inline void half_open_expire(__u32 id, const struct flow *flow, 
 		report_failed_flow(failed, state_of(word) == FLOW_SYN_SENT ? FAILURE_UNANSWERED : FAILURE_INCOMPLETE,
 				   REASON_NONE);
 	counters->half_open--;
-	if (late)
+	if (late && !are_addresses_moving(settings_find()))
 		count_handshake(counters, proxy, target, HANDSHAKE_TIMED_OUT);
 }
 

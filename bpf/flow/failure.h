@@ -23,6 +23,16 @@
  */
 #define REPEAT_SECONDS 70
 
+/*
+ * Whether an address hook may be moving addresses to or from this node. A cloud provider takes seconds for each move,
+ * so a SYN and its SYN-ACK can reach different nodes. An unanswered SYN then says nothing about the target.
+ */
+static __always_inline bool are_addresses_moving(const struct settings *settings)
+{
+	return settings->addresses_moving_until &&
+	       settings->addresses_moving_until - jiffies() <= ADDRESS_MOVE_SECONDS * settings->hz;
+}
+
 static __always_inline void count_omitted(__u32 number)
 {
 	__u64 *counter = bpf_map_lookup_elem(&omitted, &number);

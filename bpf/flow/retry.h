@@ -57,17 +57,20 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 					 const struct settings *settings)
 {
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
-	bool is_first_target = !(flow->retries & TARGET_MASK);
+	bool is_sticky_target = is_persistent && !(flow->retries & TARGET_MASK);
 	/* Whether the SYN timeout is long enough to wait for the client's second retransmission, after 3 s. */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	/*
 	 * The time after which a silent target is given up: 0.5 s, or 1.5 s for a client's sticky target. The retry
 	 * then happens with the client's next SYN.
 	 */
-	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
+	__u32 timeout = settings->hz / 2 + (is_sticky_target && has_time ? settings->hz : 0);
 
-	return retries_of(flow) &&
-	       (flow->answered & ANSWERED_REFUSED || (!flow->answered && elapsed(flow->created, jiffies()) >= timeout));
+	if (!retries_of(flow))
+		return false;
+	if (flow->answered)
+		return flow->answered & ANSWERED_REFUSED;
+	return elapsed(flow->created, jiffies()) >= timeout && !(is_sticky_target && are_addresses_moving(settings));
 }
 
 static __always_inline void note_retried_refusal(struct flow_entry *entry)

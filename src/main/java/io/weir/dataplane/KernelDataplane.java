@@ -232,6 +232,11 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(hostTables::writeAddresses);
     }
 
+    /** Tells the data path whether an address hook is moving addresses to or from this node. Thread-safe. */
+    public void writeAddressesMoving(boolean areMoving) {
+        KernelErrors.run(() -> tables.settings().writeAddressesMoving(areMoving, commands.now()));
+    }
+
     /** See {@link FlowTable#sourcesInUse}. Thread-safe. */
     public Set<IpAddress> sourcesInUse(Set<IpAddress> ignoredVips) {
         return KernelErrors.translate(() -> flowTable().sourcesInUse(ignoredVips));

@@ -88,7 +88,8 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
                 () -> node.status().desired().filter(_ -> !isStandby),
                 masterAddresses,
                 pinPath,
-                moved -> node.clusterService.ifPresent(peers -> peers.addressesRouted(moved)));
+                moved -> node.clusterService.ifPresent(peers -> peers.addressesRouted(moved)),
+                node.dataplane::writeAddressesMoving);
         node.clusterService.ifPresent(peers -> peers.setOutOfService(this::isOutOfService));
         node.metrics().addBgp(announcer::status);
         node.outages.addSingle(Outage.Kind.ADDRESS_HOOK_FAILED, hook::failure);

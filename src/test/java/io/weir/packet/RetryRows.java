@@ -127,7 +127,7 @@ final class RetryRows {
         sendFirstSyn(script, Pooling.NONE.withRetries(retries));
     }
 
-    private static void sendFirstSyn(PacketScript script, Pooling options) {
+    static void sendFirstSyn(PacketScript script, Pooling options) {
         script.path().disableChecksumOffload(true);
         PoolRows.setPool(script, options, TARGET);
         script.fromClient(syn(script)).counting(Count.SYNS).sent(script.forwarded(syn(script)));
@@ -138,7 +138,7 @@ final class RetryRows {
         return script.tcp(target, CLIENT, RST | ACK, 0, PacketScript.CLIENT_ISN + 1);
     }
 
-    private static void expectRefusalBy(PacketScript script, Role target) {
+    static void expectRefusalBy(PacketScript script, Role target) {
         script.fromTarget(refusal(script, target))
                 .counting(target, Count.HANDSHAKE_RESETS)
                 .replied(Reason.SYN_REFUSED, syn(script).frame());
@@ -150,11 +150,11 @@ final class RetryRows {
                 .sent(script.returned(refusal(script, target)));
     }
 
-    private static Step retryStep(PacketScript script, Role target) {
+    static Step retryStep(PacketScript script, Role target) {
         return script.fromClient(syn(script)).withReason(Reason.RETRIED).counting(target, Count.SYNS);
     }
 
-    private static void expectRetryAt(PacketScript script, Role target) {
+    static void expectRetryAt(PacketScript script, Role target) {
         retryStep(script, target).sent(script.forwarded(syn(script), target));
     }
 }

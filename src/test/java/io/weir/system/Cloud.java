@@ -18,6 +18,9 @@ final class Cloud {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(45);
 
+    /** Longer than Weir waits for a sticky client's server before a retry. */
+    private static final int SLOW_CALL_SECONDS = 4;
+
     /**
      * A shell script that moves floating addresses to a node. Its format arguments are:
      *
@@ -25,6 +28,7 @@ final class Cloud {
      * <li>the directory in which the script records the owner of each address
      * <li>the node's name
      * <li>the {@code case} branches, one per address
+     * <li>the duration of an API call in seconds. One call moves all addresses of a subnet
      * </ol>
      */
     private static final String HOOK_SCRIPT = """
@@ -34,8 +38,10 @@ final class Cloud {
             for address; do
                 [ "$(cat "$address" 2>/dev/null)" != %s ] || continue
                 [ "$action" = take ] || exit 1
+                [ "${address%%[.:]*}" = "$subnet" ] || sleep %4$d
+                subnet=${address%%[.:]*}
                 case $address in
-            %s
+            %3$s
                 esac || exit
                 echo %2$s >"$address"
             done
@@ -50,11 +56,12 @@ final class Cloud {
         this.network = network;
         this.ownerDirectory = lab.file("cloud");
         Run.command("mkdir", ownerDirectory.toString());
+        int callSeconds = scenario.has(Feature.SLOW_ADDRESS_HOOK) ? SLOW_CALL_SECONDS : 0;
         for (Node node : nodes) {
             String branches = floatingAddresses.stream()
                     .flatMap(address -> Stream.of(Family.values()).map(family -> caseBranch(address, family, node)))
                     .collect(Collectors.joining("\n"));
-            lab.write(node + "-hook", HOOK_SCRIPT.formatted(ownerDirectory, node, branches));
+            lab.write(node + "-hook", HOOK_SCRIPT.formatted(ownerDirectory, node, branches, callSeconds));
         }
     }
 

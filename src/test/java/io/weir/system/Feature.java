@@ -137,7 +137,10 @@ enum Feature {
     DRAIN_FAILOVER(Kind.NEWER_EVENT),
 
     /** See {@link UnreplicatedFailover}. */
-    UNREPLICATED_FAILOVER(Kind.NEWER_EVENT);
+    UNREPLICATED_FAILOVER(Kind.NEWER_EVENT),
+
+    /** The address hook needs several seconds, and moves the VIPs and the source addresses at different times. */
+    SLOW_ADDRESS_HOOK(Kind.NEWER_SITE);
 
     /**
      * The categories of features. Five of them apply to a single service: MODE, FAMILY, OPTION, NEWER_OPTION and
@@ -205,6 +208,7 @@ enum Feature {
             case PER_DATAGRAM, LARGE_DATAGRAMS -> List.of(UDP);
             case RESET_IDLE -> List.of(SHORT_TIMEOUTS, IDLE);
             case HAIRPIN -> List.of(NAT);
+            case SLOW_ADDRESS_HOOK -> List.of(ADDRESS_HOOK);
             case IPIP, GUE -> List.of(DSR);
             case TARGET_CHECK, BACKUP, RESET_UNHEALTHY, NOTIFY -> List.of(HEALTH_CHECK);
             case MIN_TARGETS, ALL_BACKUPS, NO_FAILBACK -> List.of(BACKUP, HEALTH_CHECK);

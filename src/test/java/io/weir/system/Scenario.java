@@ -44,7 +44,11 @@ record Scenario(
         }
         services.replaceAll(service -> withNewerOptions(service, random, seed));
         for (Feature feature : Kind.NEWER_SITE.features()) {
-            if (random.nextBoolean()
+            // Each setting after ADDRESS_HOOK has its own random generator, so that older seeds keep their events.
+            Random generator = feature.compareTo(Feature.ADDRESS_HOOK) > 0
+                    ? Seed.random(Objects.hash(seed, feature.name()))
+                    : random;
+            if (generator.nextBoolean()
                     && features.containsAll(feature.prerequisites())
                     && services.stream()
                             .allMatch(service -> Feature.areCompatible(union(service.features(), List.of(feature))))) {

@@ -14,7 +14,7 @@ public final class Abi {
      * maps if the hash has changed, and otherwise reuses them. Computing the hash would delay every start, so
      * only the tests and the package's build verify it, with {@link AbiCheck}.
      */
-    public static final String HASH = "c9f6b1c3df2f";
+    public static final String HASH = "41cf5916e936";
 
     /** The BPF object that declares all shared types and maps. */
     public static final String OBJECT = "weir_abi";

@@ -95,8 +95,19 @@ public final class SettingsTable implements AutoCloseable {
      * Meanwhile, the data path drops TCP packets whose flow may not be copied yet. {@code now} is in jiffies.
      */
     public void pauseExpiry(long now, Jiffies jiffies) {
-        long until = now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1;
-        write(Settings.EXPIRY_PAUSED_UNTIL, until | 1); // "| 1" avoids the value 0, which means no pause
+        write(Settings.EXPIRY_PAUSED_UNTIL, deadline(now, NodeAbi.EXPIRY_PAUSE_SECONDS, jiffies));
+    }
+
+    /**
+     * Tells the data path whether addresses are moving to or from this node. A move ends by itself after {@link
+     * NodeAbi#ADDRESS_MOVE_SECONDS}, in case the hook keeps failing or this process dies. {@code now} is in jiffies.
+     */
+    public void writeAddressesMoving(boolean areMoving, long now) {
+        write(Settings.ADDRESSES_MOVING_UNTIL, areMoving ? deadline(now, NodeAbi.ADDRESS_MOVE_SECONDS, jiffies()) : 0);
+    }
+
+    private static long deadline(long now, int seconds, Jiffies jiffies) {
+        return (now + (long) seconds * jiffies.hz() - 1) | 1; // "| 1" avoids the value 0, which means no deadline
     }
 
     /** @param jiffies the time at which tracing stops, or 0 to stop it now */

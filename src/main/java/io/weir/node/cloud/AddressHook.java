@@ -33,9 +33,13 @@ public final class AddressHook {
     private final MasterAddresses owned;
     private final RoutedAddresses routed;
     private final Consumer<Set<IpAddress>> onMoved;
+    private final Consumer<Boolean> onMoving;
     private Optional<Job> currentJob = Optional.empty();
     private HookSchedule schedule = new HookSchedule(nowMs());
     private volatile Optional<String> failure = Optional.empty();
+
+    /** Whether the last change took addresses from this node. Only the peer's hook sees the end of such a move. */
+    private boolean hasLostAddresses;
 
     /** The hook command from {@code :commands}, and the IP addresses that the command must move to this host. */
     private record Job(String name, List<String> command, List<IpAddress> addresses) {
@@ -48,13 +52,17 @@ public final class AddressHook {
     /**
      * @param configuration supplies the current configuration, or an empty Optional to disable the hook
      * @param onMoved called after addresses have moved to this host
+     * @param onMoving called with true when this node gains or loses addresses, and with false while the hook confirms
+     *     that no move is in progress
      */
     public AddressHook(
             Supplier<Optional<Desired>> configuration,
             MasterAddresses owned,
             Path pinPath,
-            Consumer<Set<IpAddress>> onMoved) {
+            Consumer<Set<IpAddress>> onMoved,
+            Consumer<Boolean> onMoving) {
         this.onMoved = onMoved;
+        this.onMoving = onMoving;
         this.configuration = configuration;
         this.owned = owned;
         this.routed = new RoutedAddresses(pinPath);
@@ -67,6 +75,8 @@ public final class AddressHook {
     public void callIfDue() throws InterruptedException {
         Optional<Job> desiredJob = desiredJob();
         if (!desiredJob.equals(currentJob)) {
+            hasLostAddresses = !addressesOf(desiredJob).containsAll(addressesOf(currentJob));
+            onMoving.accept(true);
             currentJob = desiredJob;
             schedule = new HookSchedule(nowMs());
             failure = Optional.empty();
@@ -87,12 +97,20 @@ public final class AddressHook {
         if (isSuccess && verifiesTake) {
             onMoved.accept(Set.copyOf(job.addresses()));
         }
-        routed.write(isSuccess && call.get() == Call.STATUS ? job.addressTexts() : List.of());
+        boolean isConfirmed = isSuccess && call.get() == Call.STATUS;
+        if (isConfirmed && !hasLostAddresses) {
+            onMoving.accept(false);
+        }
+        routed.write(isConfirmed ? job.addressTexts() : List.of());
         // The message omits the command's arguments, because they may be secret.
         failure = schedule.failure()
                 .map(error -> "the address hook " + job.name() + " cannot confirm that the network routes "
                         + addresses + " to this host: " + error
                         + "; check the hook's credentials and permissions, and that the provider's API is reachable");
+    }
+
+    private static List<IpAddress> addressesOf(Optional<Job> job) {
+        return job.map(Job::addresses).orElse(List.of());
     }
 
     private Optional<Job> desiredJob() {
