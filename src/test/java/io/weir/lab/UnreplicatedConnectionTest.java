@@ -13,6 +13,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -32,11 +33,16 @@ class UnreplicatedConnectionTest {
             {:name "range" :listen {:address "192.0.2.80" :ports ["9000-9999"]} :default-target [{:ip "10.0.0.21"}]}
             {:name "header" :listen {:address "192.0.2.80" :port 82} :proxy-protocol :v2
              :default-target ["10.0.0.21:8082"]}
+            {:name "sni" :listen {:address "192.0.2.80" :port 84} :default-target ["10.0.0.21:8084"]
+             :sni-routes [{:sni-hostname "a.test" :target {:ip "10.0.0.21" :port 8085}}]}
             {:name "any-address" :listen {:interfaces ["eth0"] :port 83} :default-target ["10.0.0.21:8083"]}""";
 
     private static final List<String> VIPS = List.of("192.0.2.80/32", "192.0.2.81/32", "2001:db8::80/128");
     private static final List<String> GATEWAYS = List.of("10.0.0.254/32", "fd00::254/128");
     private static final int TIMEOUT_MS = (int) Await.DEFAULT_TIMEOUT.toMillis();
+
+    /** Makes a proxy with SNI routes choose its default target at once. */
+    private static final byte[] NOT_TLS = "GET / HTTP/1.0\r\n".getBytes(StandardCharsets.US_ASCII);
 
     private static Lab lab;
     private static Host client;
@@ -49,6 +55,7 @@ class UnreplicatedConnectionTest {
     private static Connection toSharedTarget;
     private static Connection toPortRange;
     private static Connection withHeader;
+    private static Connection withSniRoutes;
     private static Connection toWildcard;
     private static Connection fromRoutedClient;
     private static Connection direct;
@@ -68,6 +75,7 @@ class UnreplicatedConnectionTest {
         toSharedTarget = Connection.open(client, "192.0.2.81", 81, 8080);
         toPortRange = Connection.open(client, "192.0.2.80", 9500, 9500);
         withHeader = Connection.open(client, "192.0.2.80", 82, 8082);
+        withSniRoutes = Connection.open(client, "192.0.2.80", 84, 8084, NOT_TLS);
         toWildcard = Connection.open(client, "192.0.2.80", 83, 8083);
         fromRoutedClient = Connection.open(routedClient, "192.0.2.80", 80, 8080);
         direct = Connection.open(directClient, "10.0.0.21", 8080, 8080);
@@ -78,8 +86,8 @@ class UnreplicatedConnectionTest {
         addFloatingAddresses(second);
         List.of(client, routedClient, directClient, server).forEach(host -> host.run("ip neighbour flush all"));
         // Send on all connections now, so that their recoveries overlap.
-        for (Connection connection :
-                List.of(ipv4, ipv6, toSharedTarget, toPortRange, withHeader, toWildcard, fromRoutedClient)) {
+        for (Connection connection : List.of(
+                ipv4, ipv6, toSharedTarget, toPortRange, withHeader, withSniRoutes, toWildcard, fromRoutedClient)) {
             connection.sendFromServer();
         }
     }
@@ -117,6 +125,11 @@ class UnreplicatedConnectionTest {
     @Test
     void a_connection_with_a_proxy_header_is_reset() {
         withHeader.assertClientIsReset();
+    }
+
+    @Test
+    void a_connection_through_a_proxy_with_sni_routes_is_reset() {
+        withSniRoutes.assertClientIsReset();
     }
 
     @Test
@@ -190,15 +203,19 @@ class UnreplicatedConnectionTest {
 
     private record Connection(Socket clientEnd, Socket serverEnd) {
 
-        static Connection open(Host from, String address, int port, int serverPort) throws IOException {
+        static Connection open(Host from, String address, int port, int serverPort, byte... request)
+                throws IOException {
             try (ServerSocket listener = server.in(ServerSocketChannel::open).socket()) {
                 listener.bind(new InetSocketAddress(serverPort));
                 listener.setSoTimeout(TIMEOUT_MS);
                 Socket clientEnd = lab.autoClose(from.in(SocketChannel::open).socket());
                 clientEnd.connect(new InetSocketAddress(InetAddress.ofLiteral(address), port), TIMEOUT_MS);
+                clientEnd.getOutputStream().write(request);
                 Socket serverEnd = lab.autoClose(listener.accept());
                 clientEnd.setSoTimeout(TIMEOUT_MS);
                 serverEnd.setSoTimeout(TIMEOUT_MS);
+                assertThat(serverEnd.getInputStream().readNBytes(request.length))
+                        .isEqualTo(request);
                 return new Connection(clientEnd, serverEnd);
             }
         }

@@ -23,7 +23,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends TCP probes to find out whether the client and the target still have a connection. A probe is an empty segment
  * with a wrong sequence number. The receiver answers with an ACK if it has the connection, and otherwise with an RST
- * (RFC 9293, section 3.10.7.4). {@code bpf/flow/probe.h}, {@code bpf/unknown_reply.h} and {@code bpf/deleted.h} handle the answers.
+ * (RFC 9293, section 3.10.7.4). {@code bpf/flow/probe.h}, {@code bpf/unknown_reply.h} and {@code bpf/deleted.h} handle
+ * the answers.
  *
  * <p>The client is probed with a SYN-ACK, which NATs and firewalls take for a retransmission and let through. They
  * would drop a plain ACK with a wrong sequence number.
@@ -71,7 +72,7 @@ public final class EndpointProbes {
         scheduler.loop("probes", () -> probes.handleNext(requests));
     }
 
-    /** Handles the next request, or else a delayed probe that is due. Requests come first, so that none is lost. */
+    /** Handles the next request, or else a delayed probe that is due. Requests come first, as their queue is bounded. */
     private void handleNext(Subscription<ProbeRequest> requests) throws InterruptedException {
         DelayedProbe next = delayed.peek();
         Duration wait = next == null ? Duration.ofMinutes(1) : Duration.ofNanos(next.dueNanos() - System.nanoTime());
