@@ -301,9 +301,9 @@ static __always_inline void end_retries(struct flow_entry *entry)
 }
 
 /* Counts a retry: the flow moves to another target, because its first target refused the SYN or did not answer. */
-static __always_inline void count_retry(__u32 proxy, __u32 target, bool was_silent)
+static __always_inline void count_retry(__u32 proxy, __u32 target, bool is_target_timeout)
 {
-	if (was_silent && !are_addresses_moving(settings_find()))
+	if (is_target_timeout)
 		count_handshake(counters_of(target), proxy, target, HANDSHAKE_TIMED_OUT);
 	count_reason(REASON_RETRIED);
 }
@@ -337,7 +337,8 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 			return refuse(scratch, reason);
 		if (is_retry) {
 			scratch->entry.flow.retries = retries;
-			count_retry(flow_proxy(&scratch->entry.flow), retries & TARGET_MASK, was_silent);
+			count_retry(flow_proxy(&scratch->entry.flow), retries & TARGET_MASK,
+				    was_silent && !began_before_move_end(before, settings));
 		}
 		if (mode_translates_source(&scratch->entry.flow))
 			return STEP_TAKE_PORT;

@@ -102,7 +102,6 @@ struct abi {
 	enum link_flag link_flag;
 	enum settings_flag settings_flag;
 	enum expiry_pause expiry_pause;
-	enum address_move address_move;
 	enum event_type event_type;
 	enum order_work order_work;
 	enum order_result order_result;

@@ -133,7 +133,8 @@ static __always_inline void half_open_expire(__u32 id, const struct flow *flow, 
 	const __u32 proxy = flow_proxy(flow), target = flow->target; /* read before the record is freed */
 	struct target_counters *counters = counters_of(target);
 	/* Count a timeout against the target only if there is no sign that it has answered. */
-	bool late = !flow->answered && (state_of(word) == FLOW_SYN_SENT || state_of(word) == FLOW_SYN_RECEIVED);
+	bool late = !flow->answered && (state_of(word) == FLOW_SYN_SENT || state_of(word) == FLOW_SYN_RECEIVED) &&
+		    !began_before_move_end(flow, settings_find());
 	struct flow_entry *failed = load_if_failed(id) ? expiry_entry() : NULL;
 
 	if (record_free(id, word, seen) < 0 || !counters)
@@ -142,7 +143,7 @@ static __always_inline void half_open_expire(__u32 id, const struct flow *flow, 
 		report_failed_flow(failed, state_of(word) == FLOW_SYN_SENT ? FAILURE_UNANSWERED : FAILURE_INCOMPLETE,
 				   REASON_NONE);
 	counters->half_open--;
-	if (late && !are_addresses_moving(settings_find()))
+	if (late)
 		count_handshake(counters, proxy, target, HANDSHAKE_TIMED_OUT);
 }
 

@@ -92,11 +92,6 @@ enum expiry_pause {
 	EXPIRY_PAUSE_SECONDS = 60, /* the longest pause of flow expiry, see settings.expiry_paused_until */
 };
 
-enum address_move {
-	/* The longest wait for a move of addresses. It covers the address hook's timeout and the default SYN timeout. */
-	ADDRESS_MOVE_SECONDS = 60,
-};
-
 enum settings_flag {
 	SETTINGS_EVENTS = 1, /* write flow events to the ring buffer */
 	SETTINGS_TOTALS = 2, /* count the packets and bytes of each flow */
@@ -204,7 +199,11 @@ struct settings {
 	 */
 	__u64 cross_family_listeners;
 	__u32 no_server_macs; /* nonzero if the map "server_macs" is empty, so that new flows can skip the lookup */
-	__u32 addresses_moving_until; /* see are_addresses_moving(); 0: no move is in progress */
+	/*
+	 * When an address hook finished or will finish moving addresses to or from this node, in seconds of
+	 * CLOCK_MONOTONIC; 0: never. Jiffies would wrap around while the value is in use. See began_before_move_end().
+	 */
+	__u32 address_move_end;
 };
 WEIR_ASSERT_SIZE(struct settings, 320);
 

@@ -24,13 +24,14 @@
 #define REPEAT_SECONDS 70
 
 /*
- * Whether an address hook may be moving addresses to or from this node. A cloud provider takes seconds for each move,
- * so a SYN and its SYN-ACK can reach different nodes. An unanswered SYN then says nothing about the target.
+ * Whether a handshake began before an address hook had finished moving addresses to or from this node. During a move, a
+ * SYN and its SYN-ACK can reach different nodes. So even a healthy target may not answer such a handshake.
  */
-static __always_inline bool are_addresses_moving(const struct settings *settings)
+static __always_inline bool began_before_move_end(const struct flow *flow, const struct settings *settings)
 {
-	return settings->addresses_moving_until &&
-	       settings->addresses_moving_until - jiffies() <= ADDRESS_MOVE_SECONDS * settings->hz;
+	const __u32 end = settings->address_move_end;
+
+	return end && bpf_ktime_get_ns() / 1000000000 <= (__u64)end + elapsed(flow->created, jiffies()) / settings->hz;
 }
 
 static __always_inline void count_omitted(__u32 number)

@@ -232,9 +232,9 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(hostTables::writeAddresses);
     }
 
-    /** Tells the data path whether an address hook is moving addresses to or from this node. Thread-safe. */
-    public void writeAddressesMoving(boolean areMoving) {
-        KernelErrors.run(() -> tables.settings().writeAddressesMoving(areMoving, commands.now()));
+    /** Sets when an address hook finishes moving addresses to or from this node. Thread-safe. */
+    public void writeAddressMoveEnd(Duration fromNow) {
+        tables.settings().writeAddressMoveEnd(fromNow);
     }
 
     /** See {@link FlowTable#sourcesInUse}. Thread-safe. */

@@ -89,7 +89,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
                 masterAddresses,
                 pinPath,
                 moved -> node.clusterService.ifPresent(peers -> peers.addressesRouted(moved)),
-                node.dataplane::writeAddressesMoving);
+                node.dataplane::writeAddressMoveEnd);
         node.clusterService.ifPresent(peers -> peers.setOutOfService(this::isOutOfService));
         node.metrics().addBgp(announcer::status);
         node.outages.addSingle(Outage.Kind.ADDRESS_HOOK_FAILED, hook::failure);

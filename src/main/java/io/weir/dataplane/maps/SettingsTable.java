@@ -95,19 +95,8 @@ public final class SettingsTable implements AutoCloseable {
      * Meanwhile, the data path drops TCP packets whose flow may not be copied yet. {@code now} is in jiffies.
      */
     public void pauseExpiry(long now, Jiffies jiffies) {
-        write(Settings.EXPIRY_PAUSED_UNTIL, deadline(now, NodeAbi.EXPIRY_PAUSE_SECONDS, jiffies));
-    }
-
-    /**
-     * Tells the data path whether addresses are moving to or from this node. A move ends by itself after {@link
-     * NodeAbi#ADDRESS_MOVE_SECONDS}, in case the hook keeps failing or this process dies. {@code now} is in jiffies.
-     */
-    public void writeAddressesMoving(boolean areMoving, long now) {
-        write(Settings.ADDRESSES_MOVING_UNTIL, areMoving ? deadline(now, NodeAbi.ADDRESS_MOVE_SECONDS, jiffies()) : 0);
-    }
-
-    private static long deadline(long now, int seconds, Jiffies jiffies) {
-        return (now + (long) seconds * jiffies.hz() - 1) | 1; // "| 1" avoids the value 0, which means no deadline
+        long until = now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1;
+        write(Settings.EXPIRY_PAUSED_UNTIL, until | 1); // "| 1" avoids the value 0, which means no pause
     }
 
     /** @param jiffies the time at which tracing stops, or 0 to stop it now */
@@ -118,6 +107,12 @@ public final class SettingsTable implements AutoCloseable {
     /** Tells the data path whether this node replicates its flows to peers. */
     public void writeReplicates(boolean replicates) {
         write(Settings.REPLICATES, replicates ? 1 : 0);
+    }
+
+    /** Sets when an address hook finishes moving addresses to or from this node. */
+    public void writeAddressMoveEnd(Duration fromNow) {
+        // The data path rounds two times down to seconds. One more second covers its largest error.
+        write(Settings.ADDRESS_MOVE_END, fromNow.plusNanos(System.nanoTime()).toSeconds() + 1);
     }
 
     public void resumeExpiry() {

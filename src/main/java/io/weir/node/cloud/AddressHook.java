@@ -33,13 +33,10 @@ public final class AddressHook {
     private final MasterAddresses owned;
     private final RoutedAddresses routed;
     private final Consumer<Set<IpAddress>> onMoved;
-    private final Consumer<Boolean> onMoving;
+    private final AddressMove move;
     private Optional<Job> currentJob = Optional.empty();
     private HookSchedule schedule = new HookSchedule(nowMs());
     private volatile Optional<String> failure = Optional.empty();
-
-    /** Whether the last change took addresses from this node. Only the peer's hook sees the end of such a move. */
-    private boolean hasLostAddresses;
 
     /** The hook command from {@code :commands}, and the IP addresses that the command must move to this host. */
     private record Job(String name, List<String> command, List<IpAddress> addresses) {
@@ -52,17 +49,16 @@ public final class AddressHook {
     /**
      * @param configuration supplies the current configuration, or an empty Optional to disable the hook
      * @param onMoved called after addresses have moved to this host
-     * @param onMoving called with true when this node gains or loses addresses, and with false while the hook confirms
-     *     that no move is in progress
+     * @param onMoveEstimate receives the time until addresses have finished moving to or from this host
      */
     public AddressHook(
             Supplier<Optional<Desired>> configuration,
             MasterAddresses owned,
             Path pinPath,
             Consumer<Set<IpAddress>> onMoved,
-            Consumer<Boolean> onMoving) {
+            Consumer<Duration> onMoveEstimate) {
         this.onMoved = onMoved;
-        this.onMoving = onMoving;
+        this.move = new AddressMove(onMoveEstimate, nowMs());
         this.configuration = configuration;
         this.owned = owned;
         this.routed = new RoutedAddresses(pinPath);
@@ -75,8 +71,7 @@ public final class AddressHook {
     public void callIfDue() throws InterruptedException {
         Optional<Job> desiredJob = desiredJob();
         if (!desiredJob.equals(currentJob)) {
-            hasLostAddresses = !addressesOf(desiredJob).containsAll(addressesOf(currentJob));
-            onMoving.accept(true);
+            move.begin(!addressesOf(desiredJob).containsAll(addressesOf(currentJob)), nowMs());
             currentJob = desiredJob;
             schedule = new HookSchedule(nowMs());
             failure = Optional.empty();
@@ -97,11 +92,10 @@ public final class AddressHook {
         if (isSuccess && verifiesTake) {
             onMoved.accept(Set.copyOf(job.addresses()));
         }
-        boolean isConfirmed = isSuccess && call.get() == Call.STATUS;
-        if (isConfirmed && !hasLostAddresses) {
-            onMoving.accept(false);
+        if (call.get() == Call.STATUS) {
+            move.recordStatus(isSuccess, nowMs());
         }
-        routed.write(isConfirmed ? job.addressTexts() : List.of());
+        routed.write(isSuccess && call.get() == Call.STATUS ? job.addressTexts() : List.of());
         // The message omits the command's arguments, because they may be secret.
         failure = schedule.failure()
                 .map(error -> "the address hook " + job.name() + " cannot confirm that the network routes "

@@ -11,6 +11,7 @@ import io.weir.node.host.RuntimeFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +29,7 @@ class AddressHookTest {
 
     private final List<Set<IpAddress>> moves = new ArrayList<>();
     private final AtomicReference<Optional<Desired>> configuration = new AtomicReference<>(Optional.empty());
-    private boolean isMoving;
+    private final List<Duration> estimates = new ArrayList<>();
 
     @TempDir
     private Path directory;
@@ -43,7 +44,7 @@ class AddressHookTest {
         Files.writeString(directory.resolve("hook"), "echo $1 >>%s; grep -q take %1$s".formatted(calls));
         MasterAddresses masterAddresses =
                 new MasterAddresses(Map::of, () -> false, HostAddresses::read, Set::of, Set::of, 0);
-        hook = new AddressHook(configuration::get, masterAddresses, directory, moves::add, moving -> isMoving = moving);
+        hook = new AddressHook(configuration::get, masterAddresses, directory, moves::add, estimates::add);
     }
 
     @AfterEach
@@ -53,50 +54,44 @@ class AddressHookTest {
 
     @Test
     void a_vip_move_is_reported_only_after_the_hook_script_confirms_it() throws IOException, InterruptedException {
-        setVips("192.0.2.80");
+        configure(":address-hook \"cloud\"");
         runUntil("status", "take");
         assertThat(moves).isEmpty();
-        assertThat(isMoving).isTrue();
+        assertThat(estimates).containsExactly(AddressMove.MAX_DURATION);
 
         runUntil("status", "take", "status", "status");
         assertThat(moves).containsExactly(Set.of(IpAddress.parse("192.0.2.80")));
-        assertThat(isMoving).isFalse();
+        assertThat(estimates).containsExactly(AddressMove.MAX_DURATION, Duration.ZERO);
     }
 
     @Test
-    void a_move_begins_when_the_node_loses_all_addresses() throws IOException, InterruptedException {
-        setVips("192.0.2.80");
+    void regaining_the_addresses_does_not_end_their_move_away_from_this_node()
+            throws IOException, InterruptedException {
+        configure(":address-hook \"cloud\"");
         runUntil("status", "take", "status");
-        assertThat(isMoving).isFalse();
+        estimates.clear();
 
         configuration.set(Optional.empty());
         hook.callIfDue();
-        assertThat(isMoving).isTrue();
-    }
+        assertThat(estimates).containsExactly(AddressMove.MAX_DURATION);
 
-    @Test
-    void confirming_the_remaining_addresses_does_not_end_the_move_of_a_lost_address()
-            throws IOException, InterruptedException {
-        setVips("192.0.2.80", "192.0.2.81");
-        runUntil("status", "take", "status");
-
-        setVips("192.0.2.80");
+        configure(":address-hook \"cloud\"");
         runUntil("status", "take", "status", "status");
-        assertThat(isMoving).isTrue();
+        assertThat(estimates).hasSize(3).allMatch(Duration::isPositive);
     }
 
     @Test
-    void nothing_moves_without_a_hook() throws InterruptedException {
+    void no_move_begins_without_a_hook() throws InterruptedException {
+        configure("");
         hook.callIfDue();
-        assertThat(isMoving).isFalse();
+        assertThat(estimates).isEmpty();
     }
 
-    private void setVips(String... vips) {
+    private void configure(String settings) {
         String text = """
-                {:proxies [{:name "web" :listen {:addresses ["%s"] :port 80} :default-target ["10.0.0.1:80"]}]
-                 :settings {:commands {"cloud" ["/bin/sh" "%s/hook"]} :address-hook "cloud"}}""";
-        configuration.set(
-                Optional.of(ConfigFile.parse(text.formatted(String.join("\" \"", vips), directory), "test.edn")));
+                {:proxies [{:name "web" :listen {:address "192.0.2.80" :port 80} :default-target ["10.0.0.1:80"]}]
+                 :settings {:commands {"cloud" ["/bin/sh" "%s/hook"]} %s}}""";
+        configuration.set(Optional.of(ConfigFile.parse(text.formatted(directory, settings), "test.edn")));
     }
 
     private void runUntil(String... expected) throws IOException, InterruptedException {

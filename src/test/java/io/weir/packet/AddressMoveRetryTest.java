@@ -14,45 +14,42 @@ import static io.weir.packet.Transport.TCP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
 import io.weir.testing.KernelTest;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that unanswered SYNs are not held against a target while an address hook moves addresses between nodes. */
+/** Tests unanswered SYNs that were sent while an address hook moved addresses between nodes. */
 @KernelTest
-class AddressMoveTest extends PacketNamespaceTest {
+class AddressMoveRetryTest extends PacketNamespaceTest {
 
     private static final Pooling STICKY = Pooling.NONE.withPersistence(32, 128).withRetries(1);
 
-    @ParameterizedTest
-    @EnumSource(Family.class)
-    void a_sticky_client_keeps_its_silent_target_until_the_move_ends(Family family) {
+    /** The SYN is 25 s old, so a move that ended 5 s ago was in progress when the SYN arrived. */
+    @ParameterizedTest(name = "{0}, the move ends in {1} s")
+    @CsvSource({"V4, 60", "V6, 60", "V4, -5"})
+    void a_sticky_client_keeps_a_silent_target(Family family, int secondsToMoveEnd) {
         run(family, script -> {
             sendFirstSyn(script, STICKY);
-            setMoving(script, true, 0);
-            script.advanceTime(2);
+            script.advanceTime(25);
+            endMoveIn(script, secondsToMoveEnd);
             script.sendRequest(syn(script));
-
-            setMoving(script, false, 0);
-            expectRetryAfterTimeout(script);
         });
     }
 
     @Test
-    void a_move_ends_by_itself_after_a_minute() {
+    void a_sticky_client_is_retried_if_its_handshake_began_after_the_move() {
         run(Family.V4, script -> {
             sendFirstSyn(script, STICKY);
-            setMoving(script, true, NodeAbi.ADDRESS_MOVE_SECONDS - 1);
             script.advanceTime(2);
-            script.sendRequest(syn(script));
-
-            setMoving(script, true, NodeAbi.ADDRESS_MOVE_SECONDS + 1);
-            expectRetryAfterTimeout(script);
+            endMoveIn(script, -5);
+            retryStep(script, OTHER_TARGET)
+                    .counting(TARGET, Count.HANDSHAKE_TIMEOUTS)
+                    .sent(script.forwarded(syn(script), OTHER_TARGET));
         });
     }
 
@@ -60,44 +57,38 @@ class AddressMoveTest extends PacketNamespaceTest {
     void a_sticky_client_still_leaves_a_target_that_refuses_the_syn() {
         run(Family.V4, script -> {
             sendFirstSyn(script, STICKY);
-            setMoving(script, true, 0);
+            endMoveIn(script, 60);
             expectRefusalBy(script, TARGET);
             expectRetryAt(script, OTHER_TARGET);
         });
     }
 
     @Test
-    void another_client_is_retried_without_an_error_for_the_circuit_breaker() {
+    void a_client_without_persistence_is_retried_without_an_error_for_the_circuit_breaker() {
         run(Family.V4, script -> {
             sendFirstSyn(script, Pooling.NONE.withRetries(1));
-            setMoving(script, true, 0);
+            endMoveIn(script, 60);
             script.advanceTime(1);
             expectRetryAt(script, OTHER_TARGET); // the step also checks that no other counter changes
         });
     }
 
     @Test
-    void an_expired_handshake_is_no_error_for_the_circuit_breaker() {
+    void a_handshake_that_expires_after_the_move_is_no_error_for_the_circuit_breaker() {
         run(Family.V4, script -> {
             sendFirstSyn(script, Pooling.NONE);
-            setMoving(script, true, 0);
+            endMoveIn(script, -5);
             Counters before = script.path().counters();
 
-            ExpiryTimer.scanAfter(script, Setup.SYN_SECONDS + 1);
+            ExpiryTimer.scanAfter(script, 10 * Setup.SYN_SECONDS);
             assertThat(script.halfOpen(CLIENT, VIP, TCP)).isEmpty();
             assertThat(script.path().counters().since(before).targets()).isEmpty();
         });
     }
 
-    private static void expectRetryAfterTimeout(PacketScript script) {
-        retryStep(script, OTHER_TARGET)
-                .counting(TARGET, Count.HANDSHAKE_TIMEOUTS)
-                .sent(script.forwarded(syn(script), OTHER_TARGET));
-    }
-
-    private static void setMoving(PacketScript script, boolean areMoving, int secondsAgo) {
+    private static void endMoveIn(PacketScript script, int seconds) {
         try (SettingsTable settings = new SettingsTable(script.path().objects().map(MapShape.SETTINGS))) {
-            settings.writeAddressesMoving(areMoving, script.path().tables().now() - (long) secondsAgo * Setup.HZ);
+            settings.writeAddressMoveEnd(Duration.ofSeconds(seconds));
         }
     }
 }
