@@ -21,6 +21,8 @@ final class Cloud {
     /** Longer than Weir waits for a sticky client's server before a retry. */
     private static final int SLOW_CALL_SECONDS = 4;
 
+    private static final String CALL_DURATION_FILE = "cloud-call-seconds";
+
     /**
      * A shell script that moves floating addresses to a node. Its format arguments are:
      *
@@ -28,7 +30,7 @@ final class Cloud {
      * <li>the directory in which the script records the owner of each address
      * <li>the node's name
      * <li>the {@code case} branches, one per address
-     * <li>the duration of an API call in seconds. One call moves all addresses of a subnet
+     * <li>a file with the duration of an API call in seconds. One call moves all addresses of a subnet
      * </ol>
      */
     private static final String HOOK_SCRIPT = """
@@ -38,7 +40,7 @@ final class Cloud {
             for address; do
                 [ "$(cat "$address" 2>/dev/null)" != %s ] || continue
                 [ "$action" = take ] || exit 1
-                [ "${address%%[.:]*}" = "$subnet" ] || sleep %4$d
+                [ "${address%%[.:]*}" = "$subnet" ] || sleep "$(cat %4$s)"
                 subnet=${address%%[.:]*}
                 case $address in
             %3$s
@@ -47,22 +49,32 @@ final class Cloud {
             done
             """;
 
+    private final Lab lab;
     private final Scenario scenario;
     private final Network network;
     private final Path ownerDirectory;
 
     Cloud(Lab lab, Scenario scenario, Network network, List<Node> nodes, List<Address> floatingAddresses) {
+        this.lab = lab;
         this.scenario = scenario;
         this.network = network;
         this.ownerDirectory = lab.file("cloud");
         Run.command("mkdir", ownerDirectory.toString());
-        int callSeconds = scenario.has(Feature.SLOW_ADDRESS_HOOK) ? SLOW_CALL_SECONDS : 0;
+        setSlow(false);
         for (Node node : nodes) {
             String branches = floatingAddresses.stream()
                     .flatMap(address -> Stream.of(Family.values()).map(family -> caseBranch(address, family, node)))
                     .collect(Collectors.joining("\n"));
-            lab.write(node + "-hook", HOOK_SCRIPT.formatted(ownerDirectory, node, branches, callSeconds));
+            lab.write(
+                    node + "-hook",
+                    HOOK_SCRIPT.formatted(ownerDirectory, node, branches, lab.file(CALL_DURATION_FILE)));
         }
+    }
+
+    /** Sets whether the next API calls take seconds, if the scenario has {@link Feature#SLOW_ADDRESS_HOOK}. */
+    void setSlow(boolean isSlow) {
+        int seconds = isSlow && scenario.has(Feature.SLOW_ADDRESS_HOOK) ? SLOW_CALL_SECONDS : 0;
+        lab.write(CALL_DURATION_FILE, String.valueOf(seconds));
     }
 
     private String caseBranch(Address address, Family family, Node node) {

@@ -139,7 +139,7 @@ enum Feature {
     /** See {@link UnreplicatedFailover}. */
     UNREPLICATED_FAILOVER(Kind.NEWER_EVENT),
 
-    /** The address hook needs several seconds, and moves the VIPs and the source addresses at different times. */
+    /** In a planned failover, the address hook moves the VIPs and the source addresses several seconds apart. */
     SLOW_ADDRESS_HOOK(Kind.NEWER_SITE);
 
     /**

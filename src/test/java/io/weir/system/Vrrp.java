@@ -62,6 +62,8 @@ final class Vrrp implements Steering {
     @Override
     public void leave(Node node) {
         if (node == master) {
+            // After a power-off, nothing forwards until the hook has finished. The clients would time out.
+            cloud.ifPresent(network -> network.setSlow(node.isPowered()));
             releaseAddresses(node);
             master = backup();
             claimAddresses(master);
