@@ -338,7 +338,7 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 		if (is_retry) {
 			scratch->entry.flow.retries = retries;
 			count_retry(flow_proxy(&scratch->entry.flow), retries & TARGET_MASK,
-				    was_silent && !began_before_move_end(before, settings));
+				    was_silent && !began_during_move(before, settings));
 		}
 		if (mode_translates_source(&scratch->entry.flow))
 			return STEP_TAKE_PORT;

@@ -134,7 +134,7 @@ static __always_inline void half_open_expire(__u32 id, const struct flow *flow, 
 	struct target_counters *counters = counters_of(target);
 	/* Count a timeout against the target only if there is no sign that it has answered. */
 	bool late = !flow->answered && (state_of(word) == FLOW_SYN_SENT || state_of(word) == FLOW_SYN_RECEIVED) &&
-		    !began_before_move_end(flow, settings_find());
+		    !began_during_move(flow, settings_find());
 	struct flow_entry *failed = load_if_failed(id) ? expiry_entry() : NULL;
 
 	if (record_free(id, word, seen) < 0 || !counters)

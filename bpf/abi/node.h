@@ -200,12 +200,14 @@ struct settings {
 	__u64 cross_family_listeners;
 	__u32 no_server_macs; /* nonzero if the map "server_macs" is empty, so that new flows can skip the lookup */
 	/*
-	 * When an address hook finished or will finish moving addresses to or from this node, in seconds of
-	 * CLOCK_MONOTONIC; 0: never. Jiffies would wrap around while the value is in use. See began_before_move_end().
+	 * The latest period in which an address hook moves addresses to or from this node; see began_during_move(). The
+	 * times are seconds of CLOCK_MONOTONIC, because jiffies would wrap around. Both are 0 before the first move.
 	 */
+	__u32 address_move_start;
 	__u32 address_move_end;
+	__u32 pad;
 };
-WEIR_ASSERT_SIZE(struct settings, 320);
+WEIR_ASSERT_SIZE(struct settings, 328);
 
 /* A queue for IP fragments that arrive out of order; see output/fragment_queue.h. */
 struct waiting_line {

@@ -24,14 +24,17 @@
 #define REPEAT_SECONDS 70
 
 /*
- * Whether a handshake began before an address hook had finished moving addresses to or from this node. During a move, a
- * SYN and its SYN-ACK can reach different nodes. So even a healthy target may not answer such a handshake.
+ * Whether a handshake began while an address hook was moving addresses to or from this node. During a move, a SYN and
+ * its SYN-ACK can reach different nodes. So such a handshake can time out although its target is healthy.
  */
-static __always_inline bool began_before_move_end(const struct flow *flow, const struct settings *settings)
+static __always_inline bool began_during_move(const struct flow *flow, const struct settings *settings)
 {
-	const __u32 end = settings->address_move_end;
+	__u32 began;
 
-	return end && bpf_ktime_get_ns() / 1000000000 <= (__u64)end + elapsed(flow->created, jiffies()) / settings->hz;
+	if (!settings->address_move_end)
+		return false;
+	began = bpf_ktime_get_ns() / 1000000000 - elapsed(flow->created, jiffies()) / settings->hz;
+	return began >= settings->address_move_start && began <= settings->address_move_end;
 }
 
 static __always_inline void count_omitted(__u32 number)

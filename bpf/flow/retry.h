@@ -70,8 +70,7 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 		return false;
 	if (flow->answered)
 		return flow->answered & ANSWERED_REFUSED;
-	return elapsed(flow->created, jiffies()) >= timeout &&
-	       !(is_sticky_target && began_before_move_end(flow, settings));
+	return elapsed(flow->created, jiffies()) >= timeout && !(is_sticky_target && began_during_move(flow, settings));
 }
 
 static __always_inline void note_retried_refusal(struct flow_entry *entry)

@@ -233,8 +233,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     /** Sets when an address hook finishes moving addresses to or from this node. Thread-safe. */
-    public void writeAddressMoveEnd(Duration fromNow) {
-        tables.settings().writeAddressMoveEnd(fromNow);
+    public void writeAddressMoveEnd(Duration remaining) {
+        tables.settings().writeAddressMoveEnd(Duration.ofNanos(System.nanoTime()), remaining);
     }
 
     /** See {@link FlowTable#sourcesInUse}. Thread-safe. */

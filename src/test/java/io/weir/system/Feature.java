@@ -253,6 +253,8 @@ enum Feature {
             // - BGP: Weir refuses such a configuration.
             // - TWO_MASTERS: that test relies on ARP, but the hook script replaces ARP with static neighbour entries.
             case ADDRESS_HOOK -> List.of(BGP, TWO_MASTERS);
+            // A :per-datagram reply is lost if it reaches another node than its request. See docs/clouds.md.
+            case SLOW_ADDRESS_HOOK -> List.of(PER_DATAGRAM);
             case UNREPLICATED_FAILOVER -> List.of(BGP); // the event needs NAT, which conflicts with BGP
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);

@@ -63,11 +63,11 @@ final class Vrrp implements Steering {
     public void leave(Node node) {
         if (node == master) {
             // After a power-off, nothing forwards until the hook has finished. The clients would time out.
-            cloud.ifPresent(network -> network.setSlow(node.isPowered()));
+            cloud.ifPresent(provider -> provider.setSlow(node.isPowered()));
             releaseAddresses(node);
             master = backup();
             claimAddresses(master);
-            cloud.ifPresent(network -> network.awaitRoutedTo(master));
+            cloud.ifPresent(provider -> provider.awaitRoutedTo(master));
         }
     }
 

@@ -34,6 +34,9 @@ public final class SettingsTable implements AutoCloseable {
     /** How long an idle UDP flow is kept if the flow table has room. See REQ-5 in RFC 4787. */
     private static final Duration UDP_RETENTION = Duration.ofMinutes(2);
 
+    /** How much earlier than its report an address move is assumed to begin, because a busy node notices it late. */
+    private static final Duration ADDRESS_MOVE_LEAD = Duration.ofSeconds(3);
+
     private static final LimitFields SOURCE_LIMIT = new LimitFields(
             Settings.SOURCE_RATE,
             Settings.SOURCE_BURST,
@@ -109,10 +112,19 @@ public final class SettingsTable implements AutoCloseable {
         write(Settings.REPLICATES, replicates ? 1 : 0);
     }
 
-    /** Sets when an address hook finishes moving addresses to or from this node. */
-    public void writeAddressMoveEnd(Duration fromNow) {
+    /**
+     * Sets when an address hook finishes moving addresses to or from this node. If no move is in progress, one begins.
+     *
+     * @param now the time of {@link System#nanoTime}, which is the data path's CLOCK_MONOTONIC
+     */
+    public void writeAddressMoveEnd(Duration now, Duration remaining) {
+        if (read(Settings.ADDRESS_MOVE_END) < now.toSeconds()) {
+            write(
+                    Settings.ADDRESS_MOVE_START,
+                    Math.max(0, now.minus(ADDRESS_MOVE_LEAD).toSeconds()));
+        }
         // The data path rounds two times down to seconds. One more second covers its largest error.
-        write(Settings.ADDRESS_MOVE_END, fromNow.plusNanos(System.nanoTime()).toSeconds() + 1);
+        write(Settings.ADDRESS_MOVE_END, now.plus(remaining).toSeconds() + 1);
     }
 
     public void resumeExpiry() {

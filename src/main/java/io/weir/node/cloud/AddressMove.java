@@ -25,7 +25,7 @@ final class AddressMove {
         this.outgoingMoveEndsAt = now;
     }
 
-    /** Records that the set of this node's addresses has changed. */
+    /** Records that this node's addresses or its hook have changed. */
     void begin(boolean hasLostAddresses, long now) {
         if (hasLostAddresses) {
             outgoingMoveEndsAt = now + MAX_DURATION.toMillis();

@@ -72,7 +72,7 @@ public final class EndpointProbes {
         scheduler.loop("probes", () -> probes.handleNext(requests));
     }
 
-    /** Handles the next request, or else a delayed probe that is due. Requests come first, as their queue is bounded. */
+    /** Handles the next request, or else a delayed probe. Requests come first, because their queue is bounded. */
     private void handleNext(Subscription<ProbeRequest> requests) throws InterruptedException {
         DelayedProbe next = delayed.peek();
         Duration wait = next == null ? Duration.ofMinutes(1) : Duration.ofNanos(next.dueNanos() - System.nanoTime());
