@@ -6,12 +6,14 @@ import io.weir.model.IpAddress;
 import io.weir.model.Settings;
 import io.weir.node.cloud.HookSchedule.Call;
 import io.weir.node.host.RoutedAddresses;
+import io.weir.node.host.VipFile;
 import io.weir.probe.ProcessReaper;
 import io.weir.probe.Program;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -69,9 +71,14 @@ public final class AddressHook {
     }
 
     public void callIfDue() throws InterruptedException {
-        Optional<Job> desiredJob = desiredJob();
+        Optional<Desired> desired = configuration.get();
+        Optional<Job> desiredJob = jobOf(desired);
+        if (desired.isPresent() && desired.get().settings().addressHook().isEmpty()) {
+            move.cancel(nowMs());
+        } else if (!desiredJob.equals(currentJob)) {
+            move.begin(hasLostAddresses(desired, desiredJob), nowMs());
+        }
         if (!desiredJob.equals(currentJob)) {
-            move.begin(!addressesOf(desiredJob).containsAll(addressesOf(currentJob)), nowMs());
             currentJob = desiredJob;
             schedule = new HookSchedule(nowMs());
             failure = Optional.empty();
@@ -103,12 +110,20 @@ public final class AddressHook {
                         + "; check the hook's credentials and permissions, and that the provider's API is reachable");
     }
 
+    /** Whether an address moves from this node to a peer. An address that a reload has removed moves nowhere. */
+    private boolean hasLostAddresses(Optional<Desired> desired, Optional<Job> desiredJob) {
+        Set<IpAddress> lost = new HashSet<>(addressesOf(currentJob));
+        addressesOf(desiredJob).forEach(lost::remove);
+        return desired.map(config -> VipFile.floatingIps(config, Set.of()).anyMatch(lost::contains))
+                .orElse(!lost.isEmpty());
+    }
+
     private static List<IpAddress> addressesOf(Optional<Job> job) {
         return job.map(Job::addresses).orElse(List.of());
     }
 
-    private Optional<Job> desiredJob() {
-        return configuration.get().flatMap(this::job).filter(job -> !job.addresses.isEmpty());
+    private Optional<Job> jobOf(Optional<Desired> desired) {
+        return desired.flatMap(this::job).filter(job -> !job.addresses.isEmpty());
     }
 
     private Optional<Job> job(Desired desired) {
@@ -138,7 +153,7 @@ public final class AddressHook {
     }
 
     private boolean isStillNeeded(Job job) {
-        return desiredJob()
+        return jobOf(configuration.get())
                 .filter(latest -> latest.command.equals(job.command) && latest.addresses.containsAll(job.addresses))
                 .isPresent();
     }

@@ -14,6 +14,7 @@ final class AddressMove {
     static final Duration MAX_DURATION = Duration.ofSeconds(60);
 
     private final Consumer<Duration> onEstimate;
+    private boolean hasBegun;
     private boolean isConfirmed;
 
     /** Only the peer's hook sees the end of a move away from this node, so a confirmation cannot shorten that move. */
@@ -30,8 +31,18 @@ final class AddressMove {
         if (hasLostAddresses) {
             outgoingMoveEndsAt = now + MAX_DURATION.toMillis();
         }
+        hasBegun = true;
         isConfirmed = false;
         onEstimate.accept(MAX_DURATION);
+    }
+
+    /** Records that the configuration has no hook. Addresses then move at once, so any move ends. */
+    void cancel(long now) {
+        if (hasBegun) {
+            hasBegun = false;
+            outgoingMoveEndsAt = now;
+            onEstimate.accept(Duration.ZERO);
+        }
     }
 
     /** Records whether the hook's {@code status} command has found all addresses routed to this node. */

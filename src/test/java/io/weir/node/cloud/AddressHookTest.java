@@ -8,6 +8,7 @@ import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.node.host.HostAddresses;
 import io.weir.node.host.RuntimeFile;
+import io.weir.policy.VipRole;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,6 +35,7 @@ class AddressHookTest {
     @TempDir
     private Path directory;
 
+    private VipRole role = new VipRole.Master(0);
     private Path calls;
     private AddressHook hook;
 
@@ -42,8 +44,8 @@ class AddressHookTest {
         // The fake hook script logs each command. "status" fails until "take" has moved the VIPs to this host.
         calls = Files.createFile(directory.resolve("calls"));
         Files.writeString(directory.resolve("hook"), "echo $1 >>%s; grep -q take %1$s".formatted(calls));
-        MasterAddresses masterAddresses =
-                new MasterAddresses(Map::of, () -> false, HostAddresses::read, Set::of, Set::of, 0);
+        MasterAddresses masterAddresses = new MasterAddresses(
+                () -> Map.of("clients", role), () -> false, HostAddresses::read, Set::of, Set::of, 0);
         hook = new AddressHook(configuration::get, masterAddresses, directory, moves::add, estimates::add);
     }
 
@@ -81,6 +83,44 @@ class AddressHookTest {
     }
 
     @Test
+    void becoming_the_vrrp_backup_begins_a_move_away_from_this_node() throws IOException, InterruptedException {
+        configure(":address-hook \"cloud\" :vrrp-notify-fifo \"%s/vrrp\"".formatted(directory));
+        runUntil("status", "take", "status");
+        estimates.clear();
+
+        role = new VipRole.Backup(0);
+        hook.callIfDue();
+        role = new VipRole.Master(0);
+        runUntil("status", "take", "status", "status");
+        assertThat(estimates).hasSize(3).allMatch(Duration::isPositive);
+    }
+
+    @Test
+    void removing_the_hook_ends_a_move_away_from_this_node() throws IOException, InterruptedException {
+        configure(":address-hook \"cloud\"");
+        runUntil("status", "take", "status");
+        configuration.set(Optional.empty());
+        hook.callIfDue();
+        estimates.clear();
+
+        configure("");
+        hook.callIfDue();
+        hook.callIfDue();
+        assertThat(estimates).containsExactly(Duration.ZERO);
+    }
+
+    @Test
+    void a_vip_that_a_reload_removes_does_not_prolong_a_move() throws IOException, InterruptedException {
+        configure(":address-hook \"cloud\"");
+        runUntil("status", "take", "status");
+        estimates.clear();
+
+        configure("192.0.2.81", ":address-hook \"cloud\"");
+        runUntil("status", "take", "status", "status");
+        assertThat(estimates).containsExactly(AddressMove.MAX_DURATION, Duration.ZERO);
+    }
+
+    @Test
     void no_move_begins_without_a_hook() throws InterruptedException {
         configure("");
         hook.callIfDue();
@@ -88,10 +128,14 @@ class AddressHookTest {
     }
 
     private void configure(String settings) {
+        configure("192.0.2.80", settings);
+    }
+
+    private void configure(String vip, String settings) {
         String text = """
-                {:proxies [{:name "web" :listen {:address "192.0.2.80" :port 80} :default-target ["10.0.0.1:80"]}]
+                {:proxies [{:name "web" :listen {:address "%s" :port 80} :default-target ["10.0.0.1:80"]}]
                  :settings {:commands {"cloud" ["/bin/sh" "%s/hook"]} %s}}""";
-        configuration.set(Optional.of(ConfigFile.parse(text.formatted(directory, settings), "test.edn")));
+        configuration.set(Optional.of(ConfigFile.parse(text.formatted(vip, directory, settings), "test.edn")));
     }
 
     private void runUntil(String... expected) throws IOException, InterruptedException {
