@@ -15,6 +15,7 @@
 #ifndef WEIR_ENDPOINT_H
 #define WEIR_ENDPOINT_H
 
+#include "flow/shadow.h"
 #include "mode/mode.h"
 #include "output/next_hop.h"
 
@@ -58,11 +59,7 @@ __noinline bool leaves_by_gateway(hook_context *context, struct packet *packet)
  */
 __noinline bool has_full_nat_listener(struct flow_entry *entry)
 {
-	const struct service *service = entry ? listener_at(entry->addresses.vip, entry->flow.vip_port,
-							    entry->flow.protocol, entry->flow.family) :
-						NULL;
-
-	return service && service->flags & SERVICE_FULL_NAT;
+	return entry && flow_listener_flags(entry) & SERVICE_FULL_NAT;
 }
 
 /*

@@ -56,6 +56,7 @@ WEIR_ASSERT_SIZE(struct retiring_link, 8);
 #define ANY_INTERFACE 0
 #define LOCAL_MAC_MASK 0xffffffffffffULL
 #define LOCAL_MAC_SLOTS 16
+#define LISTENER_INTERFACES 16
 
 /* An IP address of this host. */
 struct own_address {
@@ -205,9 +206,11 @@ struct settings {
 	 */
 	__u32 address_move_start;
 	__u32 address_move_end;
+	/* The interfaces that have a listener without an address. A 0 ends the list. See flow_listener_flags(). */
+	__u32 listener_interfaces[LISTENER_INTERFACES];
 	__u32 pad;
 };
-WEIR_ASSERT_SIZE(struct settings, 328);
+WEIR_ASSERT_SIZE(struct settings, 392);
 
 /* A queue for IP fragments that arrive out of order; see output/fragment_queue.h. */
 struct waiting_line {

@@ -11,26 +11,28 @@
 #include "flow/record.h"
 #include "select/listener.h"
 
-/* Whether the flow's listener has several ports and preserves them, so that VIP:8001 goes to target:8001. */
-static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
+/*
+ * Returns the flags of a flow's listener, or 0 if the flow has no listener.
+ *
+ * A listener without an address belongs to an interface, but a replica does not record its interface. So this function
+ * tries every interface, and combines the flags if several of them listen on the flow's port.
+ */
+static __always_inline __u32 flow_listener_flags(const struct flow_entry *entry)
 {
 	const struct service *service =
 		listener_at(entry->addresses.vip, entry->flow.vip_port, entry->flow.protocol, entry->flow.family);
 
-	return service && service->flags & SERVICE_SAME_PORT;
+	return service ? service->flags : interface_listener_flags(entry->flow.vip_port, entry->flow.protocol);
 }
 
 /*
- * Sets a replicated flow's PROXY protocol flag from its listener's configuration. Peers do not replicate this flag, but
- * the checks in mode/proxy_guard.h need it.
+ * Sets a replicated flow's PROXY protocol flag from its listener's flags. Peers do not replicate this flag, but the
+ * checks in mode/proxy_guard.h need it.
  */
-static __always_inline void shadow_infer_header(struct flow_entry *entry)
+static __always_inline void shadow_infer_header(struct flow_entry *entry, __u32 listener_flags)
 {
-	const struct service *service =
-		listener_at(entry->addresses.vip, entry->flow.vip_port, entry->flow.protocol, entry->flow.family);
-
-	if (service && service->flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2) && entry->flow.protocol == IPPROTO_TCP)
-		entry->flow.mode |= service->flags & SERVICE_PROXY_V1 ? MODE_PROXY_V1 : MODE_PROXY_V2;
+	if (listener_flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2) && entry->flow.protocol == IPPROTO_TCP)
+		entry->flow.mode |= listener_flags & SERVICE_PROXY_V1 ? MODE_PROXY_V1 : MODE_PROXY_V2;
 }
 
 /* Looks up this node's index for the target of a replicated flow. Returns false if the target is unknown. */
@@ -38,9 +40,11 @@ __noinline bool shadow_resolve_target(struct flow_entry *entry)
 {
 	const __u32 *index, *portless;
 	struct target_key key = {};
+	__u32 listener_flags;
 
 	if (!entry)
 		return false;
+	listener_flags = flow_listener_flags(entry);
 	key.port = entry->flow.port;
 	key.family = target_family(&entry->flow);
 	__builtin_memcpy(key.address, entry->addresses.target, sizeof(key.address));
@@ -56,13 +60,13 @@ __noinline bool shadow_resolve_target(struct flow_entry *entry)
 		 * Two targets can match, for example 10.0.0.1:80 and 10.0.0.1 without a port. Prefer the exact match,
 		 * unless the listener passes its destination ports through unchanged.
 		 */
-		if (portless && (!index || listener_keeps_port(entry)))
+		if (portless && (!index || listener_flags & SERVICE_SAME_PORT))
 			index = portless;
 	}
 	if (!index)
 		return false;
 	entry->flow.target = *index;
-	shadow_infer_header(entry);
+	shadow_infer_header(entry, listener_flags);
 	return true;
 }
 

@@ -152,6 +152,26 @@ static __always_inline struct service *listener_lookup(struct range_key *key)
 	return bpf_map_lookup_elem(&ranges, key);
 }
 
+/* Returns the combined flags of all listeners on this port that have no address. */
+__noinline __u32 interface_listener_flags(__be16 port, __u8 protocol)
+{
+	const struct settings *settings = settings_find();
+	struct range_key key = { .listener = { .port = port, .protocol = protocol, .family = FAMILY_ANY } };
+	const struct service *service;
+	__u32 flags = 0;
+
+#pragma clang loop unroll(disable)
+	for (__u32 i = 0; i < LISTENER_INTERFACES; i++) {
+		key.listener.interface = settings->listener_interfaces[i];
+		if (!key.listener.interface)
+			break;
+		service = listener_lookup(&key);
+		if (service)
+			flags |= service->flags;
+	}
+	return flags;
+}
+
 /*
  * Finds a packet's listener, first by VIP and then by interface. A single port takes precedence over a port range.
  *

@@ -106,6 +106,10 @@ final class EndpointRows {
                 promotingRow("the listener is in full NAT", script -> {
                     script.setModes(Modes.of(Flag.FULL_NAT));
                     expectPromotion(script, FAR_CLIENT);
+                }),
+                promotingRow("the listener is in full NAT and has no address", script -> {
+                    script.setModes(Modes.of(Flag.FULL_NAT));
+                    expectPromotion(script, FAR_CLIENT, Role.NON_VIP);
                 }));
     }
 
@@ -116,11 +120,15 @@ final class EndpointRows {
     }
 
     private static void expectPromotion(PacketScript script, Role client) {
-        script.addReplica(client, VIP, LOCAL_TARGET, TCP);
+        expectPromotion(script, client, VIP);
+    }
+
+    private static void expectPromotion(PacketScript script, Role client, Role vip) {
+        script.addReplica(client, vip, LOCAL_TARGET, TCP);
         Packet reply = script.tcp(LOCAL_TARGET, client, ACK);
         script.injectAt(Hook.EGRESS, Side.LOOPBACK, reply.frame())
                 .promoting(LOCAL_TARGET)
-                .translated(reply.withSource(VIP));
+                .translated(reply.withSource(vip));
     }
 
     private static List<Row> translatedByPeer() {

@@ -143,6 +143,13 @@ final class ProxyGuardRows {
                             expectGuardProbe(script, data(script));
                         })
                         .counting(Reason.HEADER_PENDING, Reason.PROMOTED),
+                row("a replica is guarded too if its listener has no address", script -> {
+                    script.setModes(Modes.of(Flag.PROXY_V2));
+                    script.addReplica(Role.CLIENT, Role.NON_VIP, TARGET, TCP);
+                    script.fromClientResized(data(script).withDestination(Role.NON_VIP))
+                            .withReason(Reason.HEADER_PENDING)
+                            .sent(guardProbe(script, data(script)));
+                }),
                 row("if another node gets the guard probe's reply, the retransmission promotes the replica", script -> {
                             expectGuardProbe(addReplica(script), data(script));
                             script.advanceTime(0.2);
@@ -193,10 +200,12 @@ final class ProxyGuardRows {
 
     /** Expects that the packet is replaced by an empty SYN-ACK without options. */
     private static void expectGuardProbe(PacketScript script, Packet packet) {
+        script.fromClientResized(packet).withReason(Reason.HEADER_PENDING).sent(guardProbe(script, packet));
+    }
+
+    private static Packet guardProbe(PacketScript script, Packet packet) {
         int sequence = ((Tcp) packet.transport()).sequence();
         Packet probe = new ProxiedConnection(script, EMPTY).request(SYN | ACK, sequence, EMPTY, EMPTY);
-        script.fromClientResized(packet)
-                .withReason(Reason.HEADER_PENDING)
-                .sent(script.forwarded(probe.withIdentification(0)));
+        return script.forwarded(probe.withIdentification(0));
     }
 }

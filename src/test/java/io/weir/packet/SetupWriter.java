@@ -137,6 +137,9 @@ final class SetupWriter implements AutoCloseable {
             }
         }
         NodeAbi.Settings.RANGES.set(settings, ranges);
+        for (Side side : Side.values()) {
+            NodeAbi.Settings.LISTENER_INTERFACES.set(settings, side.ordinal(), namespace.index(side));
+        }
         map(MapShape.SETTINGS).update(intSegment(0, arena), settings);
     }
 

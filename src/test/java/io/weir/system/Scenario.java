@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -238,6 +239,17 @@ record Scenario(
                         .map(service -> new Service(service.number(), retainedFeatures(service.features(), parts)))
                         .toList(),
                 releasedKeysOnly);
+    }
+
+    /** Returns a scenario with a single service, which has the given features and no optional others. */
+    static Scenario withOneService(Set<Feature> features) {
+        return LongStream.rangeClosed(1, 1_000_000)
+                .mapToObj(Scenario::of)
+                .filter(candidate -> candidate.services().getFirst().features().containsAll(features))
+                .findFirst()
+                .orElseThrow()
+                .keep(Stream.concat(Stream.of("p1"), features.stream().map(Feature::toString))
+                        .toList());
     }
 
     private static Set<Feature> retainedFeatures(Set<Feature> features, List<String> parts) {

@@ -4,7 +4,6 @@ package io.weir.system;
 import io.weir.testing.LabTest;
 import java.util.EnumSet;
 import java.util.Set;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -33,12 +32,6 @@ class SlowAddressHookTest {
                 Feature.FULL_NAT,
                 Feature.IPV4,
                 Feature.RETRIES));
-        return LongStream.rangeClosed(1, 100_000)
-                .mapToObj(Scenario::of)
-                .filter(candidate -> candidate.services().getFirst().features().containsAll(features))
-                .findFirst()
-                .orElseThrow()
-                .keep(Stream.concat(Stream.of("p1"), features.stream().map(Feature::toString))
-                        .toList());
+        return Scenario.withOneService(features);
     }
 }

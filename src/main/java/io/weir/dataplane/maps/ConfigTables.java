@@ -30,6 +30,7 @@ public final class ConfigTables implements AutoCloseable {
     private final AccessLists access;
     private final ProxyTable proxies;
     private final LoadTable loads;
+    private final ListenerInterfaces listenerInterfaces;
 
     /** Whether the maps are new and nothing has been written yet. Skipping their scans makes a start faster. */
     private volatile boolean isEmpty;
@@ -51,6 +52,7 @@ public final class ConfigTables implements AutoCloseable {
         this.access = new AccessLists(maps.map(MapShape.ACCESS_LISTS));
         this.proxies = new ProxyTable(maps.map(MapShape.PROXY_OPTIONS), settings);
         this.loads = new LoadTable(maps.map(MapShape.LOADS));
+        this.listenerInterfaces = new ListenerInterfaces(settings::writeListenerInterfaces);
         this.connections = new ConnectionTable(maps, services, targets);
     }
 
@@ -63,10 +65,11 @@ public final class ConfigTables implements AutoCloseable {
         guards.initialize(isEmpty ? Map.of() : targets.read());
         sniRoutes.deleteOrphans();
         removeUnused(false);
+        Set<Image.ServiceKey> listeners = services.services().keySet();
+        listenerInterfaces.initialize(listeners);
         if (settings.vipFilter().matchesAll()) {
-            VipFilter filter = VipFilter.of(services.services().keySet().stream()
-                    .map(Image.ServiceKey::address)
-                    .toList());
+            VipFilter filter = VipFilter.of(
+                    listeners.stream().map(Image.ServiceKey::address).toList());
             if (!filter.matchesAll()) {
                 addFlows.accept(filter);
                 sources.addresses().forEach(source -> filter.add(Optional.of(source)));
@@ -155,11 +158,13 @@ public final class ConfigTables implements AutoCloseable {
                 settings.addToVipFilter(put.key().address());
                 access.put(put.service().options().access());
                 proxies.put(put.service().proxy(), put.service().options().proxyOptions());
+                listenerInterfaces.add(put.key());
                 services.put(put.key(), put.service());
                 mayHaveUnused = true;
             }
             case Write.RemoveService remove -> {
                 services.remove(remove.key());
+                listenerInterfaces.remove(remove.key());
                 connections.countRemoval();
                 sniRoutes.scheduleCleanup();
                 mayHaveUnused = true;

@@ -17,6 +17,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.Settings.Timeouts;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -125,6 +126,13 @@ public final class SettingsTable implements AutoCloseable {
         }
         // The data path rounds two times down to seconds. One more second covers its largest error.
         write(Settings.ADDRESS_MOVE_END, now.plus(remaining).toSeconds() + 1);
+    }
+
+    /** Sets the interfaces that have a listener without an address. Only the first ones fit. */
+    void writeListenerInterfaces(List<Integer> interfaces) {
+        for (int i = 0; i < NodeAbi.LISTENER_INTERFACES; i++) {
+            memory.writeInt(0, Settings.LISTENER_INTERFACES.offset(i), i < interfaces.size() ? interfaces.get(i) : 0);
+        }
     }
 
     public void resumeExpiry() {
