@@ -110,7 +110,9 @@ final class Vrrp implements Steering {
         return NEIGHBOUR_ENTRY
                 .matcher(host.ip("neighbour show"))
                 .results()
-                .filter(entry -> floating.contains(InetAddress.ofLiteral(entry.group("address"))));
+                .filter(entry -> floating.contains(InetAddress.ofLiteral(entry.group("address"))))
+                // A node's ARP request can name a VIP of another subnet. The host never uses or updates that entry.
+                .filter(entry -> !host.ip("route get " + entry.group("address")).contains(" via "));
     }
 
     /** Ends a split brain: the current master releases the VIPs, and {@code winner} becomes the only master. */
