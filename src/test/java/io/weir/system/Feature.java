@@ -175,6 +175,11 @@ enum Feature {
             return this == EVENT || this == NEWER_EVENT || this == CONFIG_FAULT;
         }
 
+        /** Whether features of this kind apply to all services of a scenario. */
+        boolean isSiteWide() {
+            return this == NETWORK || this == SITE || this == NEWER_SITE || isEvent();
+        }
+
         /** Whether exactly one feature of this kind must be chosen. */
         boolean isExclusive() {
             return this == NETWORK || this == MODE || this == FAMILY;

@@ -13,15 +13,21 @@ class ListenerWithoutAddressFailoverTest {
     /** The other servers are backups, so every connection reaches the server on the first master. */
     @Test
     void an_idle_full_nat_connection_to_a_server_on_the_old_master_survives() {
-        SystemTest.assertScenariosPass(Stream.of(Feature.NO_ADDRESS, Feature.LOCAL_ADDRESS)
-                .map(listener -> Scenario.withOneService(Set.of(
+        SystemTest.assertScenariosPass(Stream.of(
+                scenario(278, Feature.NO_ADDRESS, Feature.DUAL_STACK),
+                scenario(608, Feature.LOCAL_ADDRESS, Feature.IPV6)));
+    }
+
+    private static Scenario scenario(long seed, Feature listener, Feature family) {
+        return Scenario.withOneService(
+                seed,
+                Set.of(
                         listener,
+                        family,
                         Feature.ONE_SWITCH,
-                        Feature.FULL_NAT,
                         Feature.SERVERS_ON_NODES,
-                        Feature.HEALTH_CHECK,
                         Feature.BACKUP,
                         Feature.IDLE,
-                        Feature.DRAIN_FAILOVER))));
+                        Feature.DRAIN_FAILOVER));
     }
 }

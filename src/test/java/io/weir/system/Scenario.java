@@ -4,6 +4,7 @@ package io.weir.system;
 import io.weir.system.Feature.Kind;
 import io.weir.testing.Seed;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
@@ -11,7 +12,6 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -241,15 +241,29 @@ record Scenario(
                 releasedKeysOnly);
     }
 
-    /** Returns a scenario with a single service, which has the given features and no optional others. */
-    static Scenario withOneService(Set<Feature> features) {
-        return LongStream.rangeClosed(1, 1_000_000)
-                .mapToObj(Scenario::of)
-                .filter(candidate -> candidate.services().getFirst().features().containsAll(features))
-                .findFirst()
-                .orElseThrow()
-                .keep(Stream.concat(Stream.of("p1"), features.stream().map(Feature::toString))
-                        .toList());
+    /**
+     * Returns a scenario with a single service, which has only the given features and their prerequisites. The seed
+     * chooses the traffic, and the server that each event affects.
+     *
+     * @throws IllegalArgumentException if the features conflict, or lack a network, a mode or an address family
+     */
+    static Scenario withOneService(long seed, Collection<Feature> features) {
+        Set<Feature> all = EnumSet.noneOf(Feature.class);
+        for (Feature feature : features) {
+            if (!add(all, feature) && !all.contains(feature)) {
+                throw new IllegalArgumentException(feature + " conflicts with one of " + all);
+            }
+        }
+        for (Kind kind : Kind.values()) {
+            if (kind.isExclusive() && Collections.disjoint(all, kind.features())) {
+                throw new IllegalArgumentException("add one of " + kind.features());
+            }
+        }
+        Set<Feature> siteFeatures = EnumSet.copyOf(all);
+        siteFeatures.removeIf(feature -> !feature.kind.isSiteWide());
+        List<Feature> events =
+                all.stream().filter(feature -> feature.kind.isEvent()).toList();
+        return new Scenario(seed, siteFeatures, events, List.of(new Service(1, all)), false);
     }
 
     private static Set<Feature> retainedFeatures(Set<Feature> features, List<String> parts) {
@@ -261,8 +275,13 @@ record Scenario(
 
     /** The command that runs this scenario. */
     String replayCommand() {
-        return "sudo ./weir system-test --seed " + seed
-                + (equals(of(seed)) ? "" : " --keep " + String.join(",", parts()));
+        String command = "sudo ./weir system-test --seed " + seed;
+        Set<Feature> firstFeatures = services.getFirst().features();
+        if (!equals(of(seed).keep(parts())) && equals(withOneService(seed, firstFeatures))) {
+            return command + " --features "
+                    + firstFeatures.stream().sorted().map(Feature::toString).collect(Collectors.joining(","));
+        }
+        return command + (equals(of(seed)) ? "" : " --keep " + String.join(",", parts()));
     }
 
     @Override

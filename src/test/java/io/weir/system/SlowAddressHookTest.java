@@ -32,6 +32,6 @@ class SlowAddressHookTest {
                 Feature.FULL_NAT,
                 Feature.IPV4,
                 Feature.RETRIES));
-        return Scenario.withOneService(features);
+        return Scenario.withOneService(1, features);
     }
 }

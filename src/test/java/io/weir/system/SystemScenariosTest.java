@@ -2,6 +2,7 @@
 package io.weir.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.config.ConfigFile;
 import io.weir.config.KeyTable;
@@ -154,6 +155,24 @@ class SystemScenariosTest {
         assertThat(smallest.replayCommand())
                 .endsWith("--seed " + original.seed() + " --keep " + service + ",power-off,health-check,backup");
         assertThat(Scenario.of(original.seed()).keep(smallest.parts())).isEqualTo(smallest);
+    }
+
+    @Test
+    void the_replay_command_lists_the_features_of_a_scenario_that_no_seed_generates() {
+        Scenario scenario = Scenario.withOneService(
+                7, List.of(Feature.GATEWAY, Feature.IPV6, Feature.SERVERS_ON_NODES, Feature.STANDBY));
+
+        assertThat(scenario.events()).containsExactly(Feature.STANDBY);
+        assertThat(scenario.replayCommand())
+                .endsWith("--seed 7 --features gateway,standby,full-nat,ipv6,servers-on-nodes,health-check");
+    }
+
+    @Test
+    void conflicting_or_missing_features_are_refused() {
+        assertThatThrownBy(() -> Scenario.withOneService(7, List.of(Feature.BGP, Feature.NAT)))
+                .hasMessage("nat conflicts with one of [bgp]");
+        assertThatThrownBy(() -> Scenario.withOneService(7, List.of(Feature.BGP, Feature.DSR)))
+                .hasMessage("add one of [ipv4, ipv6, dual-stack]");
     }
 
     /** Pretends to run a scenario. Reports a violation for each service that has both BACKUP and POWER_OFF. */

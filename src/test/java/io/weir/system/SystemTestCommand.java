@@ -35,6 +35,13 @@ public final class SystemTestCommand implements Callable<Integer> {
     List<String> keep = new ArrayList<>();
 
     @Option(
+            names = "--features",
+            paramLabel = "FEATURE",
+            split = ",",
+            description = "Run one service with these features, including a network, a mode and an address family.")
+    List<Feature> features = new ArrayList<>();
+
+    @Option(
             names = "--shrink",
             paramLabel = "TRIALS",
             description = "Maximum number of runs to minimize a failing scenario. Default: 20, and 0 with --keep.")
@@ -85,6 +92,9 @@ public final class SystemTestCommand implements Callable<Integer> {
 
     /** Generates the scenario for a seed. When testing an older Weir version, leaves out the newer features. */
     private Scenario fullScenario(long scenarioSeed) {
+        if (!features.isEmpty()) {
+            return Scenario.withOneService(scenarioSeed, features);
+        }
         Scenario scenario =
                 against.isPresent() ? Scenario.of(scenarioSeed).withReleasedKeysOnly() : Scenario.of(scenarioSeed);
         // Injecting configuration faults needs commands that older Weir versions lack. So when testing such a version,
@@ -103,6 +113,9 @@ public final class SystemTestCommand implements Callable<Integer> {
         if (against.isPresent() && !Files.exists(against.get().resolve("target/java.options"))) {
             return Optional.of("--against: " + against.get() + " is not a built checkout; run ./weir build there");
         }
+        if (!features.isEmpty()) {
+            return featuresError();
+        }
         Scenario fullScenario = Scenario.of(seed);
         if (!keep.isEmpty()
                 && (!fullScenario.parts().containsAll(keep)
@@ -111,6 +124,18 @@ public final class SystemTestCommand implements Callable<Integer> {
                     "--keep takes a service and any other parts of seed " + seed + ": " + fullScenario.parts());
         }
         return Optional.empty();
+    }
+
+    private Optional<String> featuresError() {
+        if (!keep.isEmpty()) {
+            return Optional.of("use either --keep or --features");
+        }
+        try {
+            Scenario.withOneService(seed, features);
+            return Optional.empty();
+        } catch (IllegalArgumentException e) {
+            return Optional.of("--features: " + e.getMessage());
+        }
     }
 
     private Outcome runScenario(Scenario scenario) {
