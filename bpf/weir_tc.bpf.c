@@ -16,6 +16,7 @@
 #include "output/fragment_queue.h"
 #include "output/reject.h"
 #include "output/retry.h"
+#include "peer_translated.h"
 #include "proxy/handshake.h"
 #include "select/rejection.h"
 #include "trace.h"
@@ -81,65 +82,6 @@ static __always_inline int hand_over(hook_context *context)
 	return drop(REASON_HELLO_DROPPED);
 }
 
-/*
- * Handles a reply that a peer has already translated, and that passes through this host on its way to the client. Its
- * source is the VIP, which this host also has. The kernel refuses to forward a packet from one of its own addresses, so
- * Weir must forward the reply. Returns true for such a reply, and prepares to send it unchanged.
- */
-__noinline bool find_translated_reply(hook_context *context, struct scratch *scratch)
-{
-	const struct settings *settings = settings_find();
-	struct rewrite *rewrite;
-	struct packet *packet;
-
-	if (!scratch)
-		return false;
-	packet = &scratch->packet;
-	rewrite = &scratch->rewrite;
-	if (packet->interface == LOOPBACK_INTERFACE || cannot_be_vip(settings, packet->key.source) ||
-	    !is_listener_port(packet->key.source_port, packet->key.protocol))
-		return false;
-	scratch->quote.key = (struct flow_key){ .protocol = packet->key.protocol };
-	key_reverse(&scratch->quote.key, &packet->key);
-	if (!quote_find_flow(scratch, DIRECTION_FORWARD) || rewrite->mode & (MODE_FULL_NAT | MODE_DSR))
-		return false;
-	*rewrite = (struct rewrite){ .direction = DIRECTION_REPLY, .target = rewrite->target, .source.changes = true };
-	__builtin_memcpy(rewrite->source.address, packet->key.source, sizeof(packet->key.source));
-	rewrite->source.port = packet->key.source_port;
-	if (!is_local_source(context, packet, rewrite))
-		return false;
-	scratch->id = NO_FLOW;
-	hop_lookup(context, scratch);
-	return true;
-}
-
-/*
- * Whether a peer has already translated this IPv4 packet, which goes from a client to a target on this host. That
- * happens as follows:
- * 1. A full NAT flow begins on this host, and gets one of this host's addresses as its NAT source address.
- * 2. The client's packets start to arrive at the peer instead, for example after a failover.
- * 3. The peer gives them the same NAT source address, and forwards them to this host.
- *
- * The packet's source is then one of this host's own addresses. The kernel accepts such a packet only on the loopback
- * interface, so the caller must send it there.
- */
-__noinline bool is_translated_request(struct scratch *scratch)
-{
-	const struct settings *settings = settings_find();
-	struct packet *packet;
-
-	if (!scratch)
-		return false;
-	packet = &scratch->packet;
-	if (packet->interface == LOOPBACK_INTERFACE || packet->family != FAMILY_V4)
-		return false;
-	scratch->quote.key = (struct flow_key){ .protocol = packet->key.protocol };
-	key_reverse(&scratch->quote.key, &packet->key);
-	return may_be_for_source(settings, &scratch->quote.key) && from_target_port(&scratch->quote.key) &&
-	       is_from_own_address(packet) && quote_find_flow(scratch, DIRECTION_REPLY) &&
-	       scratch->rewrite.mode & MODE_FULL_NAT && is_own_address(FAMILY_V4, packet->key.destination);
-}
-
 static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress)
 {
 	if (step == STEP_HAND_OVER)
@@ -161,7 +103,7 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 		   find_translated_reply(context, scratch)) {
 		step = hook_translate(context, scratch);
 	} else if (!egress && step == STEP_REFUSE && scratch->reason == REASON_NOT_SERVICE &&
-		   is_translated_request(scratch)) {
+		   is_translated_for_this_host(context, scratch)) {
 		count_reason(REASON_LOCAL_TARGET);
 		return send_to_loopback(context);
 	}
