@@ -193,6 +193,13 @@ class OpenConnectionsTest extends PacketNamespaceTest {
             assertThat(reading.of(Setup.PROXY + 1)).isEqualTo(new Tally(0, 1, 1, 0, 0, 0));
             assertThat(reading.of(Setup.PROXY + 2)).isEqualTo(new Tally(0, 1, 1, 0, 0, 1));
             assertThat(reading.total()).isEqualTo(new Tally(1, 3, 2, 1, 0, 1));
+
+            send(script, Side.CLIENTS, script.syn(Role.SILENT_CLIENT, VIP));
+            assertThat(counts(script)
+                            .tallies(Set.of(TARGET_INDEX))
+                            .get(TARGET_INDEX)
+                            .halfOpen())
+                    .isEqualTo(reading.halfOpen() + 1);
         });
     }
 

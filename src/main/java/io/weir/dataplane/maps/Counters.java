@@ -52,6 +52,7 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
             long bytesToClient,
             long connections,
             long open,
+            long halfOpen,
             Tally tally) {
 
         Traffic traffic() {
@@ -168,7 +169,7 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
         Map<Integer, Reading> tallies = new HashMap<>();
         forEachTarget(indices, (index, counts) -> {
             Map<Integer, Tally> byProxy = Map.copyOf(handshakes.getOrDefault(index, Map.of()));
-            tallies.put(index, new Reading(counts.tally(), byProxy));
+            tallies.put(index, new Reading(counts.tally(), counts.halfOpen(), byProxy));
         });
         return tallies;
     }
@@ -196,6 +197,7 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
                 sum(map, value, TargetCounters.BYTES, FlowAbi.DIRECTION_REPLY),
                 sum(map, value, TargetCounters.CONNECTIONS, 0),
                 Math.max(0, open),
+                Math.max(0, sum(map, value, TargetCounters.HALF_OPEN, 0)),
                 new Tally(
                         Math.max(0, open),
                         sum(map, value, TargetCounters.SYNS, 0),

@@ -11,8 +11,11 @@ public interface TargetCounters {
 
     TargetCounters NONE = targets -> Map.of();
 
-    /** @param byProxy the handshake counters by proxy id; a proxy with no handshakes may have no entry */
-    record Reading(Tally total, Map<Integer, Tally> byProxy) {
+    /**
+     * @param halfOpen how many of the target's handshakes have neither completed nor timed out, for all proxies
+     * @param byProxy the handshake counters by proxy id; a proxy with no handshakes may have no entry
+     */
+    record Reading(Tally total, long halfOpen, Map<Integer, Tally> byProxy) {
 
         public Tally of(int proxy) {
             return byProxy.getOrDefault(proxy, new Tally(0, 0, 0, 0, 0, 0));

@@ -14,6 +14,7 @@ import io.weir.engine.plan.ImagePlan;
 import io.weir.model.Endpoint;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
+import io.weir.policy.Circuit;
 import io.weir.policy.Drain;
 import io.weir.policy.Recovery;
 import io.weir.policy.Sample;
@@ -37,6 +38,7 @@ final class PeriodicCounts {
     private final ActiveFlows activeFlows;
     private final Consumer<String> errors;
     private final DrainHandovers handovers = new DrainHandovers();
+    private final StaleHandshakes staleHandshakes = new StaleHandshakes();
     private long circuitsAt = Long.MIN_VALUE;
     private long drainsAt = Long.MIN_VALUE;
 
@@ -60,6 +62,7 @@ final class PeriodicCounts {
         } else {
             // Forget the last error counts, so that a circuit breaker starts from zero if it is enabled later.
             previous = Map.of();
+            staleHandshakes.retain(Set.of());
         }
         Set<ProxyTarget> draining = draining(state);
         handovers.retain(draining);
@@ -86,7 +89,7 @@ final class PeriodicCounts {
         drainsAt = drainsDue ? now + drainInterval.toMillis() : drainsAt;
         Map<ProxyTarget, Long> remaining = drainsDue ? remainingConnections(state, plan, drainInterval, now) : Map.of();
         return circuitsDue
-                ? Optional.of(countForCircuits(plan, remaining))
+                ? Optional.of(countForCircuits(state, plan, remaining))
                 : Optional.of(new Event.CountersRead(state.conditions().tallies(), Map.of(), remaining));
     }
 
@@ -147,7 +150,7 @@ final class PeriodicCounts {
         return connections;
     }
 
-    private Event.CountersRead countForCircuits(ImagePlan plan, Map<ProxyTarget, Long> remaining) {
+    private Event.CountersRead countForCircuits(State state, ImagePlan plan, Map<ProxyTarget, Long> remaining) {
         Map<Integer, Endpoint> targets = plan.ids().targets().endpoints();
         Map<Integer, Reading> readings = counters.readCounters(Set.copyOf(targets.keySet()));
         Map<Integer, String> names = plan.proxyNames();
@@ -157,12 +160,20 @@ final class PeriodicCounts {
             Endpoint endpoint = Objects.requireNonNull(targets.get(index));
             totals.put(endpoint, reading.total());
             Reading before = previous.getOrDefault(index, reading);
+            // The counters are not read atomically. A handshake may have left this count, but not yet be a timeout.
+            long halfOpen = Math.max(before.halfOpen(), reading.halfOpen());
             reading.byProxy().forEach((proxy, after) -> {
                 if (names.get(proxy) instanceof String name) {
-                    samples.put(new ProxyTarget(name, endpoint), increase(before.of(proxy), after));
+                    ProxyTarget target = new ProxyTarget(name, endpoint);
+                    boolean isOpen = state.conditions().circuits().get(target) instanceof Circuit.Open;
+                    long timeouts = Math.max(
+                            0, after.handshakeTimeouts() - before.of(proxy).handshakeTimeouts());
+                    long newTimeouts = staleHandshakes.update(target, isOpen, timeouts, halfOpen);
+                    samples.put(target, increase(before.of(proxy), after, newTimeouts));
                 }
             });
         });
+        staleHandshakes.retain(samples.keySet());
         previous = readings;
         return new Event.CountersRead(totals, samples, remaining);
     }
@@ -171,7 +182,7 @@ final class PeriodicCounts {
      * Returns the increase of a target's counters. Returns NONE if the counters were reset, which happens when they are
      * reused for a new target.
      */
-    private static Sample increase(Tally before, Tally after) {
+    private static Sample increase(Tally before, Tally after, long timeouts) {
         if (after.syns() < before.syns() || after.handshakes() < before.handshakes()) {
             return Sample.NONE;
         }
@@ -179,7 +190,7 @@ final class PeriodicCounts {
                 after.syns() - before.syns(),
                 after.handshakes() - before.handshakes(),
                 Math.max(0, after.handshakeResets() - before.handshakeResets()),
-                Math.max(0, after.handshakeTimeouts() - before.handshakeTimeouts()),
+                timeouts,
                 Math.max(0, after.earlyResets() - before.earlyResets()),
                 0);
     }

@@ -8,6 +8,7 @@ import io.weir.engine.facts.Event;
 import io.weir.model.CircuitBreaker;
 import io.weir.model.Desired;
 import io.weir.model.Proxy;
+import io.weir.policy.Circuit;
 import io.weir.policy.Decision;
 import io.weir.policy.HealthTrack.Status;
 import java.time.Duration;
@@ -61,6 +62,63 @@ class CircuitBreakerHealthTest extends HealthFixture {
         fixture.counters.put(index, new Tally(0, 40, 0, 40, 0, 0));
         fixture.advance(1_000);
         assertThat(weights()).containsExactly(0, 100);
+    }
+
+    @Test
+    void late_timeouts_of_an_outage_do_not_open_the_circuit_again() {
+        openCircuitWithPendingHandshakes(20);
+        fixture.advance(30_000);
+        assertThat(circuit()).isEqualTo(CircuitStatus.State.HALF_OPEN);
+
+        count(new Tally(0, 23, 3, 0, 10, 0), 10);
+        fixture.advance(Circuit.SETTLE_MS);
+        assertThat(circuit()).isEqualTo(CircuitStatus.State.CLOSED);
+
+        count(new Tally(0, 23, 3, 0, 20, 0), 0);
+        assertThat(circuit()).isEqualTo(CircuitStatus.State.CLOSED);
+
+        count(new Tally(0, 28, 3, 0, 25, 0), 0);
+        assertThat(circuit()).isEqualTo(CircuitStatus.State.OPEN);
+    }
+
+    @Test
+    void a_trial_connection_that_times_out_together_with_old_handshakes_opens_the_circuit() {
+        openCircuitWithPendingHandshakes(20);
+        fixture.advance(30_000);
+        count(new Tally(0, 21, 0, 0, 0, 0), 21);
+        assertThat(circuit()).isEqualTo(CircuitStatus.State.HALF_OPEN);
+
+        count(new Tally(0, 21, 0, 0, 21, 0), 0);
+        assertThat(circuit()).isEqualTo(CircuitStatus.State.OPEN);
+    }
+
+    @Test
+    void old_handshakes_that_complete_do_not_hide_the_timeouts_of_a_new_outage() {
+        openCircuitWithPendingHandshakes(20);
+        fixture.advance(30_000);
+        count(new Tally(0, 20, 20, 0, 0, 0), 0);
+        fixture.advance(Circuit.SETTLE_MS);
+        assertThat(circuit()).isEqualTo(CircuitStatus.State.CLOSED);
+
+        count(new Tally(0, 25, 20, 0, 0, 0), 5);
+        count(new Tally(0, 25, 20, 0, 5, 0), 0);
+        assertThat(circuit()).isEqualTo(CircuitStatus.State.OPEN);
+    }
+
+    private void openCircuitWithPendingHandshakes(int handshakes) {
+        applyWithBreaker();
+        count(new Tally(0, 0, 0, 0, 0, 0), 0);
+        count(new Tally(0, handshakes, 0, 0, 0, 0), handshakes);
+        fixture.report(new Event.ChecksFailed(Map.of(target(1), 5L)));
+        assertThat(circuit()).isEqualTo(CircuitStatus.State.OPEN);
+    }
+
+    /** Sets the counters of target 1, and lets the engine read them. */
+    private void count(Tally tally, long halfOpen) {
+        int index = targets().getFirst().index();
+        fixture.counters.put(index, tally);
+        fixture.halfOpen.put(index, halfOpen);
+        fixture.advance(1_000);
     }
 
     private void applyWithBreaker() {

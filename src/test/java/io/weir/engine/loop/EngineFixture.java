@@ -37,6 +37,8 @@ final class EngineFixture {
     /** Maps a target index to fake traffic counters. The fake data path attributes all traffic to proxy 1. */
     final Map<Integer, Tally> counters = new HashMap<>();
 
+    final Map<Integer, Long> halfOpen = new HashMap<>();
+
     final List<Decision> decisions = new ArrayList<>();
     final Map<ProxyTarget, Optional<Boolean>> healthOverrides = new HashMap<>();
     final Map<ProxyTarget, Long> drainCounts = new HashMap<>();
@@ -106,7 +108,8 @@ final class EngineFixture {
 
     private Map<Integer, Reading> readCounters(Set<Integer> targets) {
         Map<Integer, Reading> result = new HashMap<>();
-        counters.forEach((target, tally) -> result.put(target, new Reading(tally, Map.of(1, tally))));
+        counters.forEach((target, tally) ->
+                result.put(target, new Reading(tally, halfOpen.getOrDefault(target, 0L), Map.of(1, tally))));
         result.keySet().retainAll(targets);
         return result;
     }
