@@ -89,7 +89,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         });
         this.commands = new FlowCommands(objects);
         this.halfOpen = new HalfOpenTargets(objects, loaded.jiffies(), commands::now, System::nanoTime);
-        tables.settings().writeReplicates(Sizes.of(settings).maxReplicas() > 0);
+        tables.writeReplicates(Sizes.of(settings).maxReplicas() > 0);
         if (Sizes.of(settings).maxReplicas() == 0 && !loaded.isFirstStart()) {
             KernelReplicaTable.removeAllReplicas(objects, commands, loaded.jiffies());
         }

@@ -56,6 +56,12 @@ public final class ConfigTables implements AutoCloseable {
         this.connections = new ConnectionTable(maps, services, targets);
     }
 
+    /** Tells the data path whether this node replicates its flows to peers. */
+    public void writeReplicates(boolean replicates) {
+        settings.writeReplicates(replicates);
+        listenerInterfaces.setReplicates(replicates);
+    }
+
     /**
      * Prepares the maps at startup. Only the process that owns the maps may call this.
      *

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.maps;
 
+import io.weir.dataplane.abi.NodeAbi;
 import io.weir.engine.image.Image;
 import java.util.Collection;
 import java.util.HashSet;
@@ -9,6 +10,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the interfaces that have a listener without an address. The data path searches those interfaces for the
@@ -16,8 +19,12 @@ import java.util.function.Consumer;
  */
 final class ListenerInterfaces {
 
+    private static final Logger LOG = LoggerFactory.getLogger(ListenerInterfaces.class);
+
     private final Map<Integer, Set<Image.ServiceKey>> listenersByInterface = new TreeMap<>();
     private final Consumer<List<Integer>> onChange;
+    private boolean replicates;
+    private boolean wasOverLimit;
 
     /** @param onChange receives the sorted interface indices */
     ListenerInterfaces(Consumer<List<Integer>> onChange) {
@@ -50,7 +57,26 @@ final class ListenerInterfaces {
         }
     }
 
+    /** Sets whether this node replicates flows. Otherwise the limit on interfaces does not matter. */
+    void setReplicates(boolean value) {
+        replicates = value;
+        warnIfOverLimit();
+    }
+
     private void publish() {
         onChange.accept(List.copyOf(listenersByInterface.keySet()));
+        warnIfOverLimit();
+    }
+
+    private void warnIfOverLimit() {
+        boolean isOverLimit = replicates && listenersByInterface.size() > NodeAbi.LISTENER_INTERFACES;
+        if (isOverLimit && !wasOverLimit) {
+            LOG.warn(
+                    "more than {} interfaces have a listener without a fixed :address. On the interfaces with the highest"
+                            + " indices, a failover can break connections and leave PROXY headers unprotected. Set"
+                            + " :address in some of these listeners",
+                    NodeAbi.LISTENER_INTERFACES);
+        }
+        wasOverLimit = isOverLimit;
     }
 }

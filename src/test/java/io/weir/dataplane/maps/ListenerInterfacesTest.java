@@ -2,14 +2,20 @@
 package io.weir.dataplane.maps;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.weir.engine.image.Image;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 class ListenerInterfacesTest {
 
@@ -33,6 +39,34 @@ class ListenerInterfacesTest {
                 List.of(new Image.ServiceKey(Optional.of(IpAddress.parse("192.0.2.80")), 0, 80, 0, Protocol.TCP)));
 
         assertThat(published).containsExactly(List.of());
+    }
+
+    @Test
+    void a_node_that_replicates_warns_once_each_time_it_exceeds_16_interfaces() {
+        Logger logger = (Logger) LoggerFactory.getLogger(ListenerInterfaces.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try {
+            interfaces.initialize(IntStream.rangeClosed(1, 17)
+                    .mapToObj(index -> listener(index, 80))
+                    .toList());
+            assertThat(log.list).as("without replication").isEmpty();
+
+            interfaces.setReplicates(true);
+            interfaces.add(listener(18, 80));
+            interfaces.remove(listener(18, 80));
+            interfaces.remove(listener(17, 80));
+            assertThat(log.list)
+                    .map(ILoggingEvent::getFormattedMessage)
+                    .singleElement(STRING)
+                    .startsWith("more than 16 interfaces have a listener without a fixed :address");
+
+            interfaces.add(listener(17, 80));
+            assertThat(log.list).hasSize(2);
+        } finally {
+            logger.detachAppender(log);
+        }
     }
 
     private static Image.ServiceKey listener(int interfaceIndex, int port) {
