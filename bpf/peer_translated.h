@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Accepts packets that a peer has already translated, and whose new source is one of this host's own addresses. The
- * kernel would drop such packets as spoofed. They occur in two cases:
+ * kernel would drop such packets as spoofed. They occur in these cases:
  *
  * - This host has just taken a VIP or a NAT source address over, but the network still delivers traffic to the old
  *   master. In a cloud, that can last for many seconds.
+ * - The client and the target both run on this host, so the flow has no source NAT, and the VIP has moved to a peer.
  * - A full NAT flow began on this host with a fixed address as its NAT source, and a peer has taken the flow over.
  *
  * The packets of a connection that the peer has just deleted must pass too. The peer's report of the deletion can
@@ -93,7 +94,7 @@ static __always_inline bool has_local_source(hook_context *context, struct scrat
 }
 
 /*
- * Whether a peer has translated this packet by full NAT, for a target or a client on this host. The caller must then
+ * Whether a peer has translated this packet for a target or a client on this host. The caller must then
  * send the packet to the loopback interface, because only there does IPv4 accept a local source address. IPv6 accepts
  * one on every interface.
  */
@@ -110,14 +111,15 @@ __noinline bool is_translated_for_this_host(hook_context *context, struct scratc
 	if (packet->interface == LOOPBACK_INTERFACE || packet->family != FAMILY_V4)
 		return false;
 	reversed = reversed_key(scratch);
-	may_be_for_target = may_be_for_source(settings, reversed) && from_target_port(reversed);
+	may_be_for_target = settings->port_sets && from_target_port(reversed);
 	may_be_for_client = may_be_from_listener(packet, settings);
 	if (!(may_be_for_target || may_be_for_client) || !has_local_source(context, scratch) ||
 	    !is_own_address(FAMILY_V4, packet->key.destination))
 		return false;
-	return ((may_be_for_target && find_flow_of_translated(scratch, DIRECTION_REPLY)) ||
-		(may_be_for_client && find_flow_of_translated(scratch, DIRECTION_FORWARD))) &&
-	       scratch->rewrite.mode & MODE_FULL_NAT;
+	if (!(may_be_for_target && find_flow_of_translated(scratch, DIRECTION_REPLY)) &&
+	    !(may_be_for_client && find_flow_of_translated(scratch, DIRECTION_FORWARD)))
+		return false;
+	return scratch->rewrite.mode & MODE_FULL_NAT || (settings->replicates && !(scratch->rewrite.mode & MODE_DSR));
 }
 
 #endif

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.maps.SettingsTable;
 import io.weir.flow.CloseFlags;
 import io.weir.flow.FlowRecord;
 import io.weir.model.IpAddress.Family;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests packets that the old master has translated, and whose source address has already moved to this node. */
+/** Tests packets that a peer has translated, and whose source is an address of this node. */
 @KernelTest
 class PeerTranslatedTest extends PacketNamespaceTest {
 
@@ -56,6 +57,23 @@ class PeerTranslatedTest extends PacketNamespaceTest {
 
             takeVip(script);
             expectLoopback(script, reply);
+        });
+    }
+
+    @Test
+    void a_request_from_a_local_client_to_a_local_server_is_accepted_only_in_a_cluster() {
+        runInFullNat(script -> {
+            // The tests have only one local address, so the VIP serves as the client's address.
+            takeVip(script);
+            addReplica(script, PeerFlows.flow(Family.V4, VIP, Role.OTHER_VIP, LOCAL_TARGET, TCP), false);
+            Packet request = script.tcp(VIP, LOCAL_TARGET, ACK);
+            script.fromTarget(request).passed(NOT_SERVICE);
+
+            try (SettingsTable settings =
+                    new SettingsTable(script.path().objects().map(MapShape.SETTINGS))) {
+                settings.writeReplicates(true);
+                expectLoopback(script, request);
+            }
         });
     }
 
