@@ -104,6 +104,25 @@ final class FlowExchange {
         orphans.onAbsent(peer, now);
     }
 
+    /**
+     * Tells the peers that one of this node's flows has ended.
+     *
+     * <p>A peer ignores an idle timeout if the peer has seen a recent packet, even the answer to this node's probe
+     * ({@code bpf/order/deletion.h}). But a connection cannot continue without the node that translates its replies. So
+     * such a deletion is reported with no idle time, which makes the peer reset the connection too.
+     */
+    void onClosed(FlowRecord flow, long eventAt, long now) {
+        boolean endsOnAllNodes = flow.closeFlags().isDeleted() && mustTranslateReplies(flow);
+        owners.onChange(false, endsOnAllNodes ? flow.withoutIdleTime() : flow, eventAt, now);
+    }
+
+    /** Whether the target runs on this host and replies to the client's own address, whichever node has the VIP. */
+    private boolean mustTranslateReplies(FlowRecord flow) {
+        return flow.source().isEmpty()
+                && flow.directReturn().isEmpty()
+                && vipMoves.isLocalAddress(flow.target().address());
+    }
+
     void onConfigured() {
         incoming.values().forEach(peer -> peer.flows().onConfigured());
     }

@@ -71,6 +71,10 @@ public record FlowRecord(
                 protocol, client, vip, target, proxy, ageMillis, idleMillis, splice, source, directReturn, flags);
     }
 
+    FlowRecord withoutIdleTime() {
+        return olderBy(0, -idleMillis);
+    }
+
     FlowRecord olderBy(long moreAgeMillis, long moreIdleMillis) {
         long age = ageMillis + moreAgeMillis;
         long idle = idleMillis + moreIdleMillis;

@@ -117,7 +117,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
 
     @Override
     public void closed(FlowRecord flow, long eventTime) {
-        queueEvent(now -> exchange.owners.onChange(false, flow, eventTime, now));
+        queueEvent(now -> exchange.onClosed(flow, eventTime, now));
     }
 
     private void queueEvent(LongConsumer event) {

@@ -52,6 +52,10 @@ final class VipMoves {
         }
     }
 
+    boolean isLocalAddress(IpAddress address) {
+        return addresses.isPresent() && addresses.get().contains(address);
+    }
+
     void routed(Set<IpAddress> moved, long now) {
         gained.addAll(moved);
         // After an address has moved, two nodes may own the same flow. Send TCP keepalives to the flow's client and
