@@ -220,10 +220,19 @@ __noinline int flow_examine(__u32 id)
 
 #define MAX_AGE 0x70000000u /* in jiffies; a greater age would soon wrap around and look like a future time */
 
+/* Whether ORDER_PROBE_ALL applies to an open flow. */
+static __always_inline bool needs_probes(const struct flow *flow, const struct settings *settings)
+{
+	const struct expiry *expiry = expiry_find();
+
+	return expiry && !elapsed(expiry->mark_created_until, flow->created) &&
+	       elapsed(flow->seen, jiffies()) >= settings->hz;
+}
+
 /*
  * Handles a flow's keepalive probes. Returns true if it has asked user space to send one.
  *
- * - mark: start a new series of probes, provided that the flow is idle
+ * - mark: start a new series of probes, provided that the flow is idle and old enough
  * - may_send: allow a probe to be sent during this call
  */
 __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
@@ -237,7 +246,7 @@ __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 		probe_cancel(flow);
 		return false;
 	}
-	if (mark && flow->state != FLOW_REPLACED && elapsed(flow->seen, jiffies()) >= settings->hz)
+	if (mark && flow->state != FLOW_REPLACED && needs_probes(flow, settings))
 		probe_inherited(flow);
 	return may_send && probe_if_due(id, flow, settings);
 }

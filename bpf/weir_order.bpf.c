@@ -24,13 +24,18 @@ static __always_inline struct scratch *order_scratch_find(void)
 	return bpf_map_lookup_elem(&order_scratch, &zero);
 }
 
-static __always_inline enum order_result order_probe_all(void)
+static __always_inline enum order_result order_probe_all(const struct flow_order *order)
 {
 	const struct settings *settings = settings_find();
+	const __u32 created_until = jiffies() - order->age;
 	struct expiry *expiry = expiry_find();
 
-	if (settings && expiry)
-		expiry->unmarked = settings->buckets;
+	if (!settings || !expiry)
+		return ORDER_DONE;
+	/* This scan replaces an unfinished one, and so must cover its flows too. */
+	if (expiry->unmarked <= 0 || elapsed(expiry->mark_created_until, created_until))
+		expiry->mark_created_until = created_until;
+	expiry->unmarked = settings->buckets;
 	return ORDER_DONE;
 }
 
@@ -75,7 +80,7 @@ static __always_inline enum order_result order_dispatch(struct flow_order *order
 	case ORDER_REMOVE:
 		return order->flags & FLOW_DELETED ? order_delete(order, scratch) : order_remove(order, scratch);
 	case ORDER_PROBE_ALL:
-		return order_probe_all();
+		return order_probe_all(order);
 	case ORDER_CLAIM:
 		return order_claim(order, scratch);
 	case ORDER_TURN:

@@ -279,8 +279,10 @@ struct expiry {
 	__u32 jiffies;	 /* the timer copies jiffies here for user space to read */
 	/* The number of buckets left to scan for ORDER_PROBE_ALL, which sends keepalives on all idle flows. */
 	__s64 unmarked;
+	__u32 mark_created_until; /* ORDER_PROBE_ALL skips the flows that were established after this time */
+	__u32 pad;
 };
-WEIR_ASSERT_SIZE(struct expiry, 80);
+WEIR_ASSERT_SIZE(struct expiry, 88);
 
 /* clang-format on */
 

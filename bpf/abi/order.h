@@ -40,7 +40,8 @@ enum order_work {
 	ORDER_TURN = 4,    /* changes the owner of a replicated flow to another peer */
 	ORDER_END = 5,	   /* ends one of this node's flows at an operator's request */
 	ORDER_ADOPT = 6,   /* during an upgrade, inserts a flow that was copied from the old flow table */
-	ORDER_PROBE_ALL = 7, /* schedules keepalive probes for all idle TCP flows of this node, see flow/probe.h */
+	/* Schedules keepalive probes for this node's idle TCP flows that have at least the given age; see flow/probe.h. */
+	ORDER_PROBE_ALL = 7,
 	ORDER_READ = 8,	   /* looks up a flow of this node and returns a copy, see order_read() */
 };
 

@@ -8,6 +8,10 @@
  * it asks user space to send an empty segment to the client and to the target. An endpoint that has closed its socket
  * answers with an RST, which closes the flow.
  *
+ * Connections that began after the failover are not probed. They cannot have closed unseen, and a probe can harm them:
+ * a server that uses SYN cookies has no socket for a connection while its accept queue is full. The probe provokes an
+ * ACK from the client, which the server takes for a wrong cookie, and answers with an RST.
+ *
  * In direct server return, only the client is probed. If the client's firewall drops the probes, a closed flow counts
  * as open until its idle timeout.
  *

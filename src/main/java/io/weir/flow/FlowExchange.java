@@ -1,6 +1,7 @@
 package io.weir.flow;
 
 import io.weir.model.NodeId;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -174,7 +175,7 @@ final class FlowExchange {
         // untranslated answer would provoke an RST.
         if (reconnecting.removeIf(peer ->
                 owners.outgoing(peer).filter(OutgoingStream::isSyncAcknowledged).isPresent())) {
-            own.probeIdle();
+            own.probeIdle(Duration.ZERO);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.weir.flow;
 
+import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -11,8 +12,12 @@ public interface OwnFlows {
     /** Looks up the flow with the same protocol, client and VIP as the given one. Its target may differ. */
     Optional<FlowRecord> find(FlowRecord flow);
 
-    /** Starts sending keepalive probes on all idle TCP flows, to find those that have closed. */
-    void probeIdle();
+    /**
+     * Starts sending keepalive probes on idle TCP flows, to find those that have closed.
+     *
+     * @param minAge the time since the event that calls for the probes; younger flows are skipped
+     */
+    void probeIdle(Duration minAge);
 
     /** Returns an upper bound for the number of flows. It includes recently closed flows, but no replicas. */
     long count();

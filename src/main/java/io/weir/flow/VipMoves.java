@@ -75,7 +75,7 @@ final class VipMoves {
             gained.clear();
         }
         if (needsProbes) {
-            own.probeIdle();
+            own.probeIdle(Duration.ofNanos(now - changedAt));
             needsProbes = false;
         }
     }

@@ -45,6 +45,7 @@ final class ModelTables implements OwnFlows, Replicas {
     final Map<Key, CloseFlags> closeFlags = new HashMap<>();
 
     int probeRequests;
+    Duration probeMinAge = Duration.ZERO;
     long lostEvents;
     long capacity = Long.MAX_VALUE;
     boolean failOnPut;
@@ -198,7 +199,8 @@ final class ModelTables implements OwnFlows, Replicas {
     }
 
     @Override
-    public void probeIdle() {
+    public void probeIdle(Duration minAge) {
+        probeMinAge = minAge;
         probeRequests++;
     }
 

@@ -1,5 +1,6 @@
 package io.weir.flow;
 
+import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -25,7 +26,7 @@ public class NoFlows implements OwnFlows {
     }
 
     @Override
-    public void probeIdle() {}
+    public void probeIdle(Duration minAge) {}
 
     @Override
     public long count() {

@@ -90,6 +90,13 @@ class VipMovesTest {
         assertThat(newMaster.tables.probeRequests).isEqualTo(probesBefore + 1);
     }
 
+    @Test
+    void the_keepalives_skip_connections_that_began_after_the_vip_had_moved() {
+        newMaster.exchange.vipMoves.routed(Set.of(VIP), nodes.now());
+        nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));
+        assertThat(newMaster.tables.probeMinAge).isEqualTo(VipMoves.DELAY);
+    }
+
     private void setAddresses(LockstepCluster.Node node, IpAddress... addresses) {
         node.exchange.vipMoves.update(Set.of(addresses), nodes.now());
     }

@@ -170,11 +170,31 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
         runReplicating(Family.V4, script -> {
             script.handshake();
             assertThat(probesAfterIdle(script)).isZero();
-            script.path()
-                    .tables()
-                    .sendCommand(
-                            script.key(CLIENT, VIP, TCP),
-                            command -> FlowCommandAbi.FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_PROBE_ALL));
+            requestProbes(script, 0);
+            assertThat(probesAfterIdle(script)).isEqualTo(3);
+        });
+    }
+
+    @Test
+    void a_flow_that_began_after_the_failover_gets_no_keepalive_probes() {
+        runReplicating(Family.V4, script -> {
+            script.handshake();
+            script.advanceTime(100);
+            script.handshake(OTHER_CLIENT, VIP, TARGET);
+            requestProbes(script, 50);
+            assertThat(probesAfterIdle(script))
+                    .as("the probes of the older flow")
+                    .isEqualTo(3);
+        });
+    }
+
+    @Test
+    void a_second_request_for_keepalive_probes_does_not_narrow_the_first() {
+        runReplicating(Family.V4, script -> {
+            script.handshake();
+            script.advanceTime(5);
+            requestProbes(script, 0);
+            requestProbes(script, 50);
             assertThat(probesAfterIdle(script)).isEqualTo(3);
         });
     }
@@ -302,6 +322,13 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
         assertThat(script.flow(CLIENT, VIP, TCP).orElseThrow())
                 .returns(state, Tables.Flow::state)
                 .returns(flags, Tables.Flow::flags);
+    }
+
+    private static void requestProbes(PacketScript script, int minAgeSeconds) {
+        script.path().tables().sendCommand(script.key(CLIENT, VIP, TCP), command -> {
+            FlowCommandAbi.FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_PROBE_ALL);
+            FlowCommandAbi.FlowOrder.AGE.set(command, (long) minAgeSeconds * Setup.HZ);
+        });
     }
 
     /**

@@ -14,7 +14,7 @@ public final class Abi {
      * maps if the hash has changed, and otherwise reuses them. Computing the hash would delay every start, so
      * only the tests and the package's build verify it, with {@link AbiCheck}.
      */
-    public static final String HASH = "ba5b5a67f393";
+    public static final String HASH = "04980a8657a1";
 
     /** The BPF object that declares all shared types and maps. */
     public static final String OBJECT = "weir_abi";

@@ -123,7 +123,7 @@ public final class FlowCommandCodec {
         return lastProxyNumber;
     }
 
-    private long toJiffies(long millis) {
+    long toJiffies(long millis) {
         return millis == 0 ? 0 : Math.min(jiffies.ofMillis(millis), MAX_AGE_JIFFIES);
     }
 

@@ -16,6 +16,7 @@ import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -61,10 +62,11 @@ public final class OwnFlowTable implements OwnFlows {
     }
 
     @Override
-    public void probeIdle() {
-        KernelErrors.run(() -> commands.runAll(
-                List.of(FlowCommandAbi.ORDER_PROBE_ALL),
-                (operation, command) -> FlowCommandAbi.FlowOrder.WORK.set(command, operation)));
+    public void probeIdle(Duration minAge) {
+        KernelErrors.run(() -> commands.runAll(List.of(FlowCommandAbi.ORDER_PROBE_ALL), (operation, command) -> {
+            FlowCommandAbi.FlowOrder.WORK.set(command, operation);
+            FlowCommandAbi.FlowOrder.AGE.setU32(command, codec.toJiffies(minAge.toMillis()));
+        }));
     }
 
     @Override
