@@ -169,11 +169,13 @@ final class ScenarioRunner {
             services.forEach(service -> Service.SERVERS.forEach(
                     server -> site.server(service, server).pauseAccepting(Duration.ofSeconds(1))));
             clients.forEach(Traffic.PreparedConnection::start);
+            // Wait for the last FIN, because the end of the slow link drops the queued packets. A server takes the wait
+            // in its backlog for round-trip time, so it would retransmit a FIN only after the short closing timeout.
             NEW_CONNECTIONS_SUCCEED.await(
                     CONNECTION_TIMEOUT,
                     () -> clients.stream()
                             .map(Traffic.PreparedConnection::connection)
-                            .filter(connection -> connection.isOpenAtClient() && !connection.wasServed())
+                            .filter(Connection::isOpenAtClient)
                             .map(Connection::toString)
                             .findFirst());
         });
