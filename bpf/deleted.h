@@ -26,12 +26,6 @@
 #include "mode/mode.h"
 #include "output/next_hop.h"
 
-/*
- * How long replies are still attributed to a deleted flow. Later replies may belong to a new connection from the same
- * port.
- */
-#define DELETED_REPLY_SECONDS 20
-
 /* Whether a reply that matches a deleted flow may actually belong to a newer connection from the same port. */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)

@@ -24,6 +24,12 @@
 
 #define PROBE_TRIES 3
 
+/*
+ * How long replies, such as the answers to probes, are still attributed to a deleted flow. Later replies may belong to a
+ * new connection from the same port.
+ */
+#define DELETED_REPLY_SECONDS 20
+
 /* Schedules keepalive probes for a TCP flow that was taken over from a peer. */
 static __always_inline void probe_inherited(struct flow *flow)
 {

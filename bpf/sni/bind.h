@@ -125,6 +125,16 @@ static __always_inline void hello_back_off(struct hello *hello, __u32 initial, c
 	hello_set_timer(hello, now + min_u32(initial << min_u32(hello->tries++, 6), left));
 }
 
+/* Whether Weir is still waiting for the answers to the probes of a deleted flow. "entry" holds the client's key. */
+static __always_inline bool was_just_deleted(struct flow_entry *entry, const struct settings *settings)
+{
+	const int id = flow_find(entry, DIRECTION_FORWARD, REPLACED);
+	const struct flow *flow = id < 0 ? NULL : flow_at(id);
+
+	return flow && was_deleted(flow, flow_word(flow)) &&
+	       elapsed(flow->seen, jiffies()) <= DELETED_REPLY_SECONDS * settings->hz;
+}
+
 /*
  * Ends an earlier connection with the same addresses and ports as "entry", if the flow table still has one. This is
  * safe from spoofing, because the client has already proved its address by returning a valid SYN cookie.

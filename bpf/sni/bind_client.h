@@ -182,7 +182,9 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
 	if (flow && !(flow->flags & FLOW_REOPENING && target_may_have_closed(flow)))
 		return COOKIE_NONE;
-	return offset <= HELLO_ROOM ? COOKIE_LATER_SEGMENT : COOKIE_NONE;
+	/* A deleted connection's segment can pass the cookie check by chance, and must still cause the RSTs. */
+	return offset <= HELLO_ROOM && !was_just_deleted(&scratch->entry, settings) ? COOKIE_LATER_SEGMENT :
+										      COOKIE_NONE;
 }
 
 /* Finds the connection that a client's segment belongs to. Not used for SYNs. */

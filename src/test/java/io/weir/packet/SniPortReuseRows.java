@@ -27,7 +27,9 @@ final class SniPortReuseRows {
     private SniPortReuseRows() {}
 
     static List<Row> all() {
-        return Stream.concat(reuse().stream(), spoofing().stream()).toList();
+        return Stream.of(reuse(), afterDeletion(), spoofing())
+                .flatMap(List::stream)
+                .toList();
     }
 
     private static List<Row> reuse() {
@@ -120,6 +122,38 @@ final class SniPortReuseRows {
                                     .sent(script.forwarded(ack));
                             script.sendReply(script.tcp(TARGET, CLIENT, ACK));
                         }));
+    }
+
+    private static List<Row> afterDeletion() {
+        return List.of(
+                SniFixture.row(
+                        "a deleted connection is reset even if its segment seems to carry a valid SYN cookie",
+                        (script, connection) -> {
+                            connectAndDelete(script, connection);
+                            // After 256 bytes from the server, the acknowledgment number has the cookie's low byte.
+                            connection.cookie += 256;
+                            int sent = connection.stream.length;
+                            script.fromClient(connection.segment(ACK, sent, sent))
+                                    .injecting(List.of(connection.segment(RST | ACK, sent, sent)))
+                                    .replied(Reason.ENDED, connection.reset());
+                        },
+                        Reason.ENDED),
+                SniFixture.row(
+                        "an early segment does not reset a new connection from the port of a long deleted one",
+                        (script, connection) -> {
+                            connectAndDelete(script, connection);
+                            script.advanceTime(21);
+                            SniConnection next = connection.successor();
+                            next.requestCookie();
+                            script.fromClient(next.dataSegment(50, 60)).dropped(HELLO_DROPPED);
+                        },
+                        HELLO_DROPPED));
+    }
+
+    private static void connectAndDelete(PacketScript script, SniConnection connection) {
+        connection.connect();
+        script.path().tables().end(script.key(Role.CLIENT, Role.VIP, Transport.TCP));
+        script.path().invalidateCounters();
     }
 
     private static List<Row> spoofing() {
