@@ -26,8 +26,6 @@ class CompletenessTest {
             "the parser has already validated every offset that is written",
             Reason.REDIRECT_LOST,
             "the kernel drops it after the program has ended",
-            Reason.ENDED,
-            "expiry ends connections for operators: see DeletedFlowsTest",
             Reason.FLOW_NO_MEMORY,
             "the flow table is preallocated; only earlier versions counted this reason");
 
@@ -77,6 +75,7 @@ class CompletenessTest {
             Map.entry(Reason.HELLO_REJECTED, INGRESS_ONLY),
             Map.entry(Reason.TARGET_SILENT, INGRESS_ONLY),
             Map.entry(Reason.REJECTED, INGRESS_ONLY),
+            Map.entry(Reason.ENDED, "the egress hook cannot send an RST, so it lets a deleted flow's replies pass"),
             Map.entry(Reason.DENIED, INGRESS_ONLY),
             Map.entry(Reason.TARGET_FULL, INGRESS_ONLY),
             Map.entry(Reason.FRAGMENTED, INGRESS_ONLY),
