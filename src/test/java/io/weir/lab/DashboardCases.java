@@ -115,8 +115,8 @@ abstract class DashboardCases {
             browser.await(
                     "the target is unhealthy",
                     "document.querySelector('#target-table').innerText.includes('Unhealthy')");
-            browser.click("#events summary");
-            browser.click("#path summary");
+            DashboardPage.openPanel(browser, "#events");
+            DashboardPage.openPanel(browser, "#path");
             assertThat(browser.text("#target-table")).contains(": connection refused", "took over from unhealthy");
             browser.await(
                     "the event is listed",

@@ -54,6 +54,11 @@ final class DashboardPage {
                 + "'))";
     }
 
+    /** Uses the keyboard, because a mouse click misses if an update of the page moves the panel at the same moment. */
+    static void openPanel(Browser browser, String panel) {
+        browser.type(panel + " summary", ENTER);
+    }
+
     /** Clicks a button in a target's row. Waits first, because the page disables its buttons while its data is stale. */
     static void clickWhenEnabled(Browser browser, String row, String selector) {
         browser.await(

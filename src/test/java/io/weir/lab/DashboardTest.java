@@ -204,7 +204,7 @@ class DashboardTest {
         assertThat(table.path("bottom").asInt()).isBetween(1, 768);
         assertThat(table.path("right").asInt()).isBetween(1, 1366);
 
-        browser.click("#failed summary");
+        DashboardPage.openPanel(browser, "#failed");
         browser.await(
                 "recent failures are listed",
                 "document.querySelector('#failed').innerText.includes('198.51.100.7:40000')");
