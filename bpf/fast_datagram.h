@@ -139,7 +139,7 @@ static __always_inline int send_datagram(hook_context *context, const struct pac
 	    !fits_with_tunnel(packet, &entry->flow, &counters->hop))
 		return SLOW_PATH;
 	if (!mode_keeps_addresses(entry->flow.mode))
-		inserted = insert_first(entry, settings);
+		inserted = insert_first(entry, false, settings);
 	if (inserted == FIRST_REFUSED && !read_datagram_record(entry, settings))
 		return SLOW_PATH;
 	/* Advance the round robin. Not atomic: at worst, two CPUs pick the same target. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Inserts a new flow for the XDP fast path. This file handles only the common case, in which these conditions hold:
- * - No other flow has the same client address and port.
+ * - No other flow has the same client address and port, except one that its target has closed.
  * - If the flow uses full NAT, the first source port that is tried is free.
  */
 #ifndef WEIR_FAST_INSERT_H
@@ -17,6 +17,48 @@ enum first_insert {
 	FIRST_REFUSED = -2, /* not inserted: the bucket is full, or this client port may already have a flow */
 	FIRST_RATE_LIMITED = -3, /* not inserted; scratch->reason names the limit */
 };
+
+/*
+ * Returns the id of the previous flow of a client that reconnects from the same port. Returns NO_FLOW unless the target
+ * has closed that flow, and no other record is from that port.
+ */
+__noinline int find_closed_flow(struct flow_entry *entry)
+{
+	const struct flow_bucket *bucket = entry ? bucket_find(entry->home.bucket) : NULL;
+	__u64 ways, way;
+	__u32 id;
+
+	/* During an upgrade, has_ended_here() must still find the ended flow, or the old table's copy would revive it. */
+	if (!bucket || is_expiry_paused(settings_find(), jiffies()))
+		return NO_FLOW;
+	ways = tagged_ways(bucket, entry->home.tag);
+	if (bucket->overflowed || !ways || ways & (ways - 1))
+		return NO_FLOW;
+	way = first_way(ways);
+	id = flow_id(entry->home.bucket, way);
+	return bucket->flows[way].flags & FLOW_CLOSED_BY_TARGET &&
+			       record_matches(entry, id, DIRECTION_FORWARD, CONFIRMED | REPLACED) ?
+		       (int)id :
+		       NO_FLOW;
+}
+
+/*
+ * Like bucket_for_new_client(), but first ends a closed flow from the same client port, as track_syn() does. That
+ * flow's record is also hidden, so that the rest of the new handshake stays in the fast path.
+ */
+static __always_inline struct flow_bucket *bucket_for_new_flow(struct flow_entry *entry, __u32 *inserts)
+{
+	struct flow_bucket *bucket = bucket_for_new_client(entry, inserts);
+	int closed;
+
+	if (likely(bucket))
+		return bucket;
+	closed = find_closed_flow(entry);
+	if (closed < 0)
+		return NULL;
+	flow_change(closed, flow_word(&entry->flow), ON_END, 0);
+	return record_forget(closed, flow_word(&entry->flow)) ? bucket_find(entry->home.bucket) : NULL;
+}
 
 /*
  * Picks a NAT source port for the flow, but does not reserve it yet.
@@ -44,9 +86,10 @@ static __always_inline struct port_set *choose_first_port(struct flow_entry *ent
 
 /*
  * Inserts a flow, provided that no other flow has the same client address and port. In full NAT, also reserves the
- * flow's source port.
+ * flow's source port. may_replace allows a previous flow that has closed, and must be a constant.
  */
-static __always_inline enum first_insert insert_first(struct flow_entry *entry, const struct settings *settings)
+static __always_inline enum first_insert insert_first(struct flow_entry *entry, bool may_replace,
+						      const struct settings *settings)
 {
 	const struct flow *flow = &entry->flow;
 	struct port_set *set = NULL;
@@ -60,7 +103,7 @@ static __always_inline enum first_insert insert_first(struct flow_entry *entry, 
 		if (!set)
 			return FIRST_REFUSED;
 	}
-	bucket = bucket_for_new_client(entry, &inserts);
+	bucket = may_replace ? bucket_for_new_flow(entry, &inserts) : bucket_for_new_client(entry, &inserts);
 	if (!bucket)
 		return FIRST_REFUSED;
 	if (set) {

@@ -80,18 +80,18 @@ static __always_inline enum first_insert insert_within_limits(struct scratch *sc
 
 	if (has_rate_limits(settings)) {
 		/* A retransmission takes no token, so first make sure that the flow is new. */
-		if (!bucket_for_new_client(&scratch->entry, &inserts))
+		if (!bucket_for_new_flow(&scratch->entry, &inserts))
 			return FIRST_REFUSED;
 		scratch->reason = limit_check_new(&scratch->entry, false);
 		if (scratch->reason)
 			return FIRST_RATE_LIMITED;
 	}
-	return insert_first(&scratch->entry, settings);
+	return insert_first(&scratch->entry, true, settings);
 }
 
 /*
  * Creates a flow for a SYN or a datagram. Returns the flow's id, or a negative enum fast_result. SLOW_PATH means that
- * the flow table has not changed.
+ * no flow was added.
  */
 __noinline int create_flow(hook_context *context, __u32 family)
 {

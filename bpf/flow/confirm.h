@@ -37,12 +37,40 @@ __noinline int remove_duplicate(__u32 id, __u64 word)
 	return 0;
 }
 
+/*
+ * Hides the record of an ended flow from all lookups. Returns false if the record holds no ended flow of the client in
+ * "word".
+ *
+ * The record cannot be freed yet. If the same client port reused it at once, flow_is_unchanged() would not notice.
+ */
+__noinline bool record_forget(__u32 id, __u64 word)
+{
+	struct flow_bucket *bucket = bucket_of(id);
+	const __u64 way = way_of(id);
+	bool is_forgotten;
+	__u64 current;
+
+	if (!bucket)
+		return false;
+	bpf_spin_lock(&bucket->lock);
+	current = flow_word(&bucket->flows[way]);
+	is_forgotten = state_of(current) == FLOW_REPLACED && same_client(current, word);
+	if (is_forgotten) {
+		store_in_order((__u64 *)&bucket->flows[way], flow_next(current, ON_FORGET, 0));
+		bucket->tag[way] = TAG_FORGOTTEN;
+	}
+	bpf_spin_unlock(&bucket->lock);
+	return is_forgotten;
+}
+
 static __always_inline void remove_obsolete(__u32 id, __u64 word)
 {
 	if (is_in(HALF_OPEN | SHADOWED, state_of(word)))
 		remove_duplicate(id, word);
+	else if (state_of(word) == FLOW_REPLACED)
+		record_forget(id, word);
 	else /* end the old flow, because a new connection from the same client port replaces it */
-		flow_change(id, word, state_of(word) == FLOW_REPLACED ? ON_FORGET : ON_END, 0);
+		flow_change(id, word, ON_END, 0);
 }
 
 struct conflicts {

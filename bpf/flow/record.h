@@ -289,6 +289,7 @@ static __always_inline struct flow_bucket *bucket_for_new_client(const struct fl
 {
 	struct flow_bucket *bucket = bucket_find(entry->home.bucket);
 
+	*inserts = 0;
 	if (!bucket)
 		return NULL;
 	/*

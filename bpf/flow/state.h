@@ -39,7 +39,7 @@
  *   REPLACED                 ON_FORGET          a new flow has the same key                REPLACED, client erased
  *
  * "The old table" is the flow table that is being copied during an upgrade. "Not reported" means that user space gets
- * no close event. "Client erased" means that the record no longer matches any packet.
+ * no close event. "Client erased" means that the record no longer matches any packet; see record_forget().
  *
  * ON_FLAGS, ON_REOPENING_ENDED and ON_FIRST_PACKET change only flags. Half-open flows also end by timeout or eviction.
  * A flow in PER_DATAGRAM is never confirmed.
@@ -248,7 +248,7 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 	if (!flow)
 		return 0;
 	current = flow_word(flow);
-	if (!same_client(current, word) || !is_in(CONFIRMED | REPLACED, state_of(current)))
+	if (!same_client(current, word) || !is_in(CONFIRMED, state_of(current)))
 		return 0;
 	next = flow_next(current, event, added);
 	if (next == current)

@@ -35,6 +35,8 @@
 
 /* An IPv6 flow fills two positions in a bucket. This tag marks the second one, which holds the flow's addresses. */
 #define TAG_V6_ADDRESSES 1
+/* The tag of a record that only waits to be freed. No lookup finds it, because flow_home() sets bit 1 in every tag. */
+#define TAG_FORGOTTEN 4
 
 /*
  * Hashes a client's address and port to a position in the flow table. Keep in sync with FlowBuckets in Java.

@@ -56,6 +56,23 @@ class ExpiryTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
+    void the_record_that_a_reconnecting_client_has_replaced_is_freed(Family family) {
+        run(family, script -> {
+            script.keepNextHopCached();
+            ClosingRows.openAndClose(script);
+            FastPathRows.assertFast(script, () -> FastReconnectRows.reconnect(script));
+            assertThat(script.path().tables().flowCount()).isEqualTo(2);
+
+            script.path().objects().startExpiry();
+            awaitFullScan(script);
+
+            assertThat(script.path().tables().flowCount()).isEqualTo(1);
+            FlowRows.assertStates(script, State.ESTABLISHED, 0);
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
     void a_flow_does_not_expire_while_one_side_sends(Family family) {
         run(family, script -> {
             script.handshake();

@@ -16,6 +16,7 @@ final class Rows {
                         ReplyCacheRows.all(),
                         ClosingRows.all(),
                         FastCloseRows.all(),
+                        FastReconnectRows.all(),
                         FullTableRows.all(),
                         UnavailableTargetRows.all(),
                         MidStreamRows.all(),
