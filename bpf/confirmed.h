@@ -378,9 +378,8 @@ __noinline enum step track_confirmed_reply(hook_context *context, struct scratch
 		if (state_of(scratch->word) != FLOW_ESTABLISHED && !(flow->flags & FLOW_CLOSED_BY_TARGET) &&
 		    mode_acknowledges_fin(context, packet, flow) && is_from_target(context, packet, flow->target))
 			confirmed_change(scratch, ON_FLAGS, FLOW_CLOSED_BY_TARGET);
-		/* Cancel any further keepalive probes, because this packet shows that the target is alive. */
-		if (!(flow->flags & ~FLOW_PROMOTED) && elapsed(flow->seen, jiffies()) >= settings->hz)
-			probe_cancel(flow);
+		if (!(flow->flags & ~FLOW_PROMOTED))
+			probe_note_reply(flow, settings);
 		track_data(scratch, flow, settings);
 	} else if (!(packet->tcp_flags & (TCP_FIN | TCP_RST))) {
 		if (is_from_target(context, packet, flow->target))

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Rewrites, counts and sends a packet whose flow the XDP fast path has found. The packet is left unchanged for the slow
- * path if its next hop is not cached, or if XDP cannot send it.
+ * path if its next hop is unknown, or if XDP cannot send it.
  */
 #ifndef WEIR_FAST_FORWARD_H
 #define WEIR_FAST_FORWARD_H
 
-#include "fast_lookup.h"
+#include "fast_client_hop.h"
 #include "flow/counts.h"
-#include "output/next_hop.h"
 
 /* The fast path returns one of these values instead of a verdict if it has not sent the packet. */
 enum fast_result {
@@ -332,6 +331,55 @@ __noinline int forward_with_new_header(hook_context *context, __u32 id, __u64 wo
 				     forward_with_new_header_inline(context, id, word, direction, FAMILY_V6);
 }
 
+/* Forwards a packet by NAT or full NAT. */
+static __always_inline int forward_translated(hook_context *context, struct packet *packet, void *frame,
+					      const struct found_flow *found, const struct fast_route *route,
+					      enum direction direction, const struct settings *settings)
+{
+	const struct flow *flow = found->flow;
+	__u32 mode_delta = 0;
+	__s64 delta;
+
+	if (!mode_translate_fast(frame + packet->transport, flow, direction, &mode_delta))
+		return SLOW_PATH;
+	macs_write(frame, route->hop);
+	delta = translate_in_place(packet, frame, flow, direction, mode_delta);
+	if (unlikely(!found_is_unchanged(found, delta)))
+		return FAST_FLOW_GONE;
+	count_forwarded(packet, frame, found, route->counters, direction, settings);
+	return xdp_send(context->ingress_ifindex, route->hop);
+}
+
+/* The body of forward_with_new_hop(). "family" must be a constant. */
+static __always_inline int forward_with_new_hop_inline(hook_context *context, __u32 id, __u64 word, enum family family)
+{
+	const struct settings *settings = settings_find();
+	struct found_flow found = { .flow = flow_at(id), .word = word, .id = id };
+	struct packet packet = { .family = family };
+	void *frame = frame_of(context, family);
+	union hop_words to_client;
+	struct fast_route route;
+
+	if (!found.flow || !frame)
+		return SLOW_PATH;
+	found.flow = load_after(word, found.flow);
+	if (!route_packet(&route, &to_client, context, &packet, frame, &found, DIRECTION_REPLY, false, settings))
+		return SLOW_PATH;
+	return forward_translated(context, &packet, frame, &found, &route, DIRECTION_REPLY, settings);
+}
+
+/*
+ * Forwards a reply whose cached next hop may be stale. If the caller resumed after the route lookup instead, it would
+ * keep more variables on the stack, which slows every packet by about 5%.
+ */
+__noinline int forward_with_new_hop(hook_context *context, __u32 id, __u64 word, __u32 family)
+{
+	if (!refresh_client_hop(context, id, word, family))
+		return SLOW_PATH;
+	return family == FAMILY_V4 ? forward_with_new_hop_inline(context, id, word, FAMILY_V4) :
+				     forward_with_new_hop_inline(context, id, word, FAMILY_V6);
+}
+
 /* Forwards a packet in its flow's mode. Returns a verdict or an enum fast_result. */
 static __always_inline int forward_found(hook_context *context, struct packet *packet, void *frame,
 					 const struct found_flow *found, enum direction direction,
@@ -340,13 +388,13 @@ static __always_inline int forward_found(hook_context *context, struct packet *p
 	const struct flow *flow = found->flow;
 	union hop_words to_client;
 	struct fast_route route;
-	__u32 mode_delta = 0;
-	__s64 delta;
 
 	if (unlikely(flow->mode & MODE_CROSS_FAMILY))
 		return forward_with_new_header(context, found->id, found->word, direction, packet->family);
 	if (!route_packet(&route, &to_client, context, packet, frame, found, direction, false, settings))
-		return SLOW_PATH;
+		return direction == DIRECTION_REPLY ?
+			       forward_with_new_hop(context, found->id, found->word, packet->family) :
+			       SLOW_PATH;
 	if (direction == DIRECTION_FORWARD && mode_keeps_addresses(flow->mode)) {
 		if (flow->tunnel.family == packet->family && !flow->tunnel.port)
 			return forward_ip_in_ip(context, packet, frame, found, &route, settings);
@@ -354,14 +402,7 @@ static __always_inline int forward_found(hook_context *context, struct packet *p
 			return forward_by_mac(context, packet, frame, found, &route, settings);
 		return forward_with_new_header(context, found->id, found->word, direction, packet->family);
 	}
-	if (!mode_translate_fast(frame + packet->transport, flow, direction, &mode_delta))
-		return SLOW_PATH;
-	macs_write(frame, route.hop);
-	delta = translate_in_place(packet, frame, flow, direction, mode_delta);
-	if (unlikely(!found_is_unchanged(found, delta)))
-		return FAST_FLOW_GONE;
-	count_forwarded(packet, frame, found, route.counters, direction, settings);
-	return xdp_send(context->ingress_ifindex, route.hop);
+	return forward_translated(context, packet, frame, found, &route, direction, settings);
 }
 
 #endif

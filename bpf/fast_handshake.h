@@ -108,31 +108,6 @@ static __always_inline const void *read_matching_packet(const struct unlocked_re
 	return frame;
 }
 
-/*
- * Looks up the next hop from the VIP to the flow's client. Returns false if XDP cannot send the packet to that hop.
- * "flow" must point into the flow table.
- */
-static __always_inline bool find_hop_to_client(struct hop *hop, hook_context *context, const struct packet *packet,
-					       const struct flow *flow, const struct settings *settings)
-{
-	const struct flow_addresses *addresses = (const void *)(flow + 1);
-	struct bpf_fib_lookup fib = {};
-
-	fib_begin(&fib, packet, packet->family);
-	if (packet->family == FAMILY_V6) {
-		__builtin_memcpy(fib.ipv6_src, addresses->vip, sizeof(fib.ipv6_src));
-		__builtin_memcpy(fib.ipv6_dst, addresses->client, sizeof(fib.ipv6_dst));
-	} else {
-		fib.ipv4_src = flow->vip;
-		fib.ipv4_dst = flow->client;
-	}
-	*hop = (struct hop){ .generation = settings->generation };
-	if (address_is_loopback(packet->family, fib.ipv6_dst) || fib_lookup(context, &fib) != BPF_FIB_LKUP_RET_SUCCESS)
-		return false;
-	hop_from_fib(context, hop, &fib, true);
-	return !must_defer_to_tc(packet, hop);
-}
-
 /* Returns "word", a flow record's first 8 bytes, with the state that follows the target's SYN-ACK or first datagram. */
 static __always_inline __u64 word_after_first_reply(__u64 word)
 {
@@ -176,7 +151,7 @@ __noinline bool accept_first_reply(hook_context *context, __u32 id, __u64 word, 
 	if (unlikely(mode_header_is_pending(read.flow)) &&
 	    (!acknowledges_shifted_syn(tcp, read.flow) || !is_in_home_bucket(id)))
 		return false;
-	if (!find_hop_to_client(&hop.hop, context, &packet, read.flow, settings))
+	if (!find_hop_to_client(&hop.hop, context, &packet, read.flow, settings) || must_defer_to_tc(&packet, &hop.hop))
 		return false;
 	/* Prepare the new values here, because BPF allows no calls while a lock is held. */
 	client_hop_store(&update, word, &hop, settings);

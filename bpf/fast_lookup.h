@@ -37,6 +37,16 @@ static __always_inline bool may_cross_to_ipv6(const struct packet *packet, enum 
 	       settings->cross_family_listeners & cross_family_bit(packet);
 }
 
+/* Whether a record belongs to an established flow that has no flags set. "word" is the record's first 8 bytes. */
+static __always_inline bool is_established_without_flags(__u64 word)
+{
+	__u64 state_and_flags = word >> 48;
+
+	/* Stop the compiler from replacing the shift above with a mask, which would need two 64-bit constants. */
+	barrier_var(state_and_flags);
+	return likely(state_and_flags == FLOW_ESTABLISHED);
+}
+
 /* Compares an IPv6 address in a flow record with one in a frame, eight bytes at a time. */
 static __always_inline bool same_ipv6(const __be32 *stored, const struct in6_addr *received)
 {

@@ -83,16 +83,6 @@ __noinline bool is_for_slow_path(hook_context *context, __u32 family, bool may_b
 				     is_for_slow_path_inline(context, FAMILY_V6, may_be_partial);
 }
 
-/* Whether a record belongs to an established flow that has no flags set. "word" is the record's first 8 bytes. */
-static __always_inline bool is_established_without_flags(__u64 word)
-{
-	__u64 state_and_flags = word >> 48;
-
-	/* Stop the compiler from replacing the shift above with a mask, which would need two 64-bit constants. */
-	barrier_var(state_and_flags);
-	return likely(state_and_flags == FLOW_ESTABLISHED);
-}
-
 /* Forwards a client's packet. */
 static __always_inline int forward_request(hook_context *context, struct packet *packet, void *frame,
 					   bool may_be_partial, const struct settings *settings)

@@ -67,6 +67,13 @@ static __always_inline void probe_cancel(struct flow *flow)
 		flow->probes &= ~PROBES_LEFT;
 }
 
+/* Cancels an idle flow's further probes, because a reply shows that the target is alive. Call it before updating "seen". */
+static __always_inline void probe_note_reply(struct flow *flow, const struct settings *settings)
+{
+	if (elapsed(flow->seen, jiffies()) >= settings->hz)
+		probe_cancel(flow);
+}
+
 /*
  * If a keepalive probe is due, asks user space to send it and returns true. For a flow that is marked for probing,
  * probes are due after 1, 2 and 3 seconds of idle time.

@@ -176,6 +176,20 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
     }
 
     @Test
+    void keepalive_probes_stop_after_a_reply_in_the_fast_path() {
+        runReplicating(Family.V4, script -> {
+            receivePeerReport(script, peerFlow(script), 0);
+            script.path().replicas().claim(PEER, _ -> true);
+            script.sendRequest(script.tcp(CLIENT, VIP, ACK)); // the first packet after a takeover needs the slow path
+            script.advanceTime(2);
+
+            FastPathRows.assertFast(script, () -> script.sendReply(script.tcp(TARGET, CLIENT, ACK)));
+
+            assertThat(probesAfterIdle(script)).isZero();
+        });
+    }
+
+    @Test
     void a_flow_that_began_after_the_failover_gets_no_keepalive_probes() {
         runReplicating(Family.V4, script -> {
             script.handshake();

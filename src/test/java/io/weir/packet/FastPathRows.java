@@ -76,6 +76,30 @@ final class FastPathRows {
                             script,
                             () -> SnatConnection.defaults(script).connect().exchangeData());
                 }),
+                row("looks up the next hop of a reply after a pause, and caches that hop", script -> {
+                    script.handshake();
+                    Packet reply = script.tcp(TARGET, CLIENT, ACK);
+                    Packet moved = reply.withSource(VIP).routed(Side.CLIENTS, Role.THIRD_TARGET);
+                    script.path().setNeighbour(CLIENT, Role.THIRD_TARGET.mac());
+                    try {
+                        script.advanceTime(1.1);
+                        assertFast(script, () -> script.fromTarget(reply).sent(moved));
+                    } finally {
+                        script.path().setNeighbour(CLIENT, CLIENT.mac());
+                    }
+                    assertFast(script, () -> script.fromTarget(reply).sent(moved));
+                }),
+                row("forwards a full NAT reply after a pause", script -> {
+                    script.setModes(FullNatRows.FULL_NAT);
+                    SnatConnection connection = SnatConnection.defaults(script).connect();
+                    script.advanceTime(1.1);
+                    assertFast(script, () -> connection.sendReply(connection.reply(ACK)));
+                }),
+                row("forwards a UDP reply after a change of the configuration", script -> {
+                    script.establishUdp();
+                    script.configure(setup -> setup);
+                    assertFast(script, () -> script.sendReply(script.udp(TARGET, CLIENT)));
+                }),
                 row("forwards a UDP query and its reply", script -> {
                     script.handshake(OTHER_CLIENT, VIP, TARGET);
                     Packet query = script.udp(CLIENT, VIP);
