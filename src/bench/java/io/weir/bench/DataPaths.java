@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
@@ -33,12 +34,16 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
     private static final int TC_PACKETS = 100;
     private static final int NEW_FLOW_PACKETS = 2048;
     private static final int BURSTS = 40;
+    private static final int RECONNECT_BURSTS = 10;
 
     /** The ports of one source address, with the default {@code net.ipv4.ip_local_port_range}. */
     private static final int SOURCE_PORTS = 36_280;
 
     /** A port cannot be reused for 250 ms after its connection has closed; see {@code bpf/mode/port_cost.h}. */
     private static final Duration PORT_REUSE_DELAY = Duration.ofMillis(300);
+
+    /** A flow caches the next hop to its client for about a second; see {@code bpf/output/next_hop.h}. */
+    private static final Duration NEXT_HOP_LIFETIME = Duration.ofMillis(1300);
 
     /** More bursts would leave too few ports that are old enough to be reused. */
     private static final int PORT_REUSE_BURSTS = 5;
@@ -164,6 +169,7 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
                     name + "to the client, 1 flow",
                     node -> measureForwarding(node, addresses, List.of(replies.get(node)), Driver.FlowOrder.SAME, 1));
             pair.compare(name + "to the client, 1 flow, in TC", node -> node.measureTc(replies.get(node), TC_PACKETS));
+            compareIdleFlows(name, pair, addresses);
         }
         Frame datagram = Frame.udp(addresses, true, addresses.vip(), Addresses.VIP_PORT, Frame.BYTES);
         pair.currentNode.establishUdp(addresses, datagram, UDP_FLOWS);
@@ -172,6 +178,17 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
                 name + "UDP to the target, " + Plural.of(UDP_FLOWS, "flow"),
                 node -> measureForwarding(
                         node, addresses, List.of(node.fromClient(datagram)), Driver.FlowOrder.RANDOM, UDP_FLOWS));
+    }
+
+    /** Measures connections that pause between requests, so that each reply needs a route lookup. */
+    private static void compareIdleFlows(String name, NodePair pair, Addresses addresses) throws Exception {
+        Thread.sleep(NEXT_HOP_LIFETIME);
+        Map<DrivenNode, AtomicInteger> batches =
+                Map.of(pair.currentNode, new AtomicInteger(), pair.baselineNode, new AtomicInteger());
+        pair.compare(
+                name + "a request or a reply after a pause",
+                FLOWS / Driver.BATCH_FLOWS,
+                node -> node.measureExchanges(addresses, batches.get(node).getAndIncrement(), FLOWS));
     }
 
     private static void compareNewFlows(String name, NodePair pair, Mode mode, Addresses addresses) throws Exception {
@@ -185,6 +202,12 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
                 name + "a packet of a short connection",
                 BURSTS / 2,
                 node -> measureNewFlows(node, addresses, node.shortConnection(addresses, 1)));
+        if (mode != Mode.DSR) {
+            pair.compare(
+                    name + "a packet of a short connection from a reused client port",
+                    RECONNECT_BURSTS,
+                    node -> node.measureReconnects(addresses));
+        }
         pair.compare(name + "SYN", node -> measureNewFlows(node, addresses, List.of(node.fromClient(syn))));
         pair.compare(
                 name + "a packet of a new UDP flow",

@@ -190,6 +190,32 @@ final class DrivenNode implements AutoCloseable {
                 reply(addresses, Frame.ACK, 1002 + payloadBytes, sequence + 2 + payloadBytes));
     }
 
+    /** Sends a request and a reply on one batch of the established flows. Returns the nanoseconds per packet. */
+    double measureExchanges(Addresses addresses, int batch, int flows) throws Exception {
+        List<Driver.Step> steps = List.of(
+                fromClient(Frame.toVip(addresses, Frame.ACK, 2, 1001)).with(Driver.NatSourceAction.RECORD),
+                reply(addresses, Frame.ACK, 1001, 2));
+        driver.resumeAfter((long) batch * Driver.BATCH_FLOWS);
+        return measure(addresses, steps, Driver.FlowOrder.SEQUENCE, flows, Driver.BATCH_FLOWS, Packets.XDP_REDIRECT);
+    }
+
+    /** Runs a batch of short connections twice, from the same ports. Returns the second run's nanoseconds per packet. */
+    double measureReconnects(Addresses addresses) throws Exception {
+        long before = driver.sequence();
+        double nanos = 0;
+        for (int run = 0; run < 2; run++) {
+            driver.resumeAfter(before);
+            nanos = measure(
+                    addresses,
+                    shortConnection(addresses, 1),
+                    Driver.FlowOrder.SEQUENCE,
+                    1L << 32,
+                    Driver.BATCH_FLOWS,
+                    Packets.XDP_REDIRECT);
+        }
+        return nanos;
+    }
+
     private Driver.Step reply(Addresses addresses, int flags, long sequence, long acknowledgment) {
         return fromTarget(Frame.fromTarget(translated(addresses), flags, sequence, acknowledgment))
                 .with(Driver.NatSourceAction.REPLY);

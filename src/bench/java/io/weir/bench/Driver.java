@@ -135,6 +135,11 @@ final class Driver implements AutoCloseable {
         plan.set("sequence", flow);
     }
 
+    /** The number of the last flow that {@link FlowOrder#SEQUENCE} has picked. */
+    long sequence() {
+        return plan.get("sequence");
+    }
+
     /** The data path's clock, in jiffies. */
     long jiffies() {
         TestRun.packet(new byte[Frame.BYTES]).run(object.program("tell_time"));
