@@ -44,7 +44,13 @@ final class Client implements Runnable {
         this.random = new Random(connection.id);
         this.socket = host.in(() -> {
             Socket bound = new Socket();
-            bound.bind(new InetSocketAddress(connection.plan.client().inet(connection.plan.family()), connection.id));
+            try {
+                bound.bind(new InetSocketAddress(
+                        connection.plan.client().inet(connection.plan.family()), connection.port));
+            } catch (IOException inUse) {
+                bound.close();
+                throw inUse;
+            }
             return bound;
         });
         connection.sockets.add(socket);

@@ -105,8 +105,11 @@ final class Connection {
 
     final Plan plan;
 
-    /** The client's source port, which identifies the connection within a scenario run. */
+    /** Identifies the connection within a scenario run. */
     final int id;
+
+    /** The client's source port. It equals the id, unless the connection reuses an earlier connection's port. */
+    final int port;
 
     final double startedAt;
 
@@ -151,6 +154,11 @@ final class Connection {
     final List<Socket> sockets = new CopyOnWriteArrayList<>();
 
     Connection(Plan plan, int id, double startedAt) {
+        this(plan, id, id, startedAt);
+    }
+
+    Connection(Plan plan, int id, int port, double startedAt) {
+        this.port = port;
         this.plan = plan;
         this.id = id;
         this.startedAt = startedAt;
@@ -218,7 +226,7 @@ final class Connection {
                 .formatted(
                         plan.proxy(),
                         plan.kind().name().toLowerCase(Locale.ROOT),
-                        plan.client().withPort(plan.family(), id),
+                        plan.client().withPort(plan.family(), port),
                         plan.service().vip().withPort(plan.family(), plan.port()),
                         plan.opening().name().toLowerCase(Locale.ROOT),
                         startedAt,

@@ -38,7 +38,7 @@ record ExplainCheck(Site site, Traffic traffic) {
         Plan plan = prepared.connection().plan;
         String path = "explain?client=%s&vip=%s%s"
                 .formatted(
-                        plan.sourceAddress().withPort(plan.family(), prepared.connection().id),
+                        plan.sourceAddress().withPort(plan.family(), prepared.connection().port),
                         plan.service().vip().withPort(plan.family(), plan.port()),
                         plan.opening().serverName().map(name -> "&sni=" + name).orElse(""));
         // With ECMP, any node may receive the connection, and the nodes differ in their round robin position and source

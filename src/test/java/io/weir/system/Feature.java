@@ -140,7 +140,10 @@ enum Feature {
     UNREPLICATED_FAILOVER(Kind.NEWER_EVENT),
 
     /** In a planned failover, the address hook moves the VIPs and the source addresses several seconds apart. */
-    SLOW_ADDRESS_HOOK(Kind.NEWER_SITE);
+    SLOW_ADDRESS_HOOK(Kind.NEWER_SITE),
+
+    /** Clients connect from the ports of connections that have just closed, as proxies and NAT gateways do. */
+    REUSED_PORTS(Kind.NEWER_OPTION);
 
     /**
      * The categories of features. Five of them apply to a single service: MODE, FAMILY, OPTION, NEWER_OPTION and
@@ -212,6 +215,7 @@ enum Feature {
             case CLIENTS_ON_NODES, SOURCE_ADDRESSES, CROSS_FAMILY -> List.of(FULL_NAT);
             case PER_DATAGRAM, LARGE_DATAGRAMS -> List.of(UDP);
             case RESET_IDLE -> List.of(SHORT_TIMEOUTS, IDLE);
+            case REUSED_PORTS -> List.of(SERVER_CLOSES); // a client that closes first keeps its port in TIME-WAIT
             case HAIRPIN -> List.of(NAT);
             case SLOW_ADDRESS_HOOK -> List.of(ADDRESS_HOOK);
             case IPIP, GUE -> List.of(DSR);

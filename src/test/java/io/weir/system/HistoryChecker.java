@@ -83,7 +83,7 @@ record HistoryChecker(History history) {
         }
         Plan plan = connection.plan;
         Service service = plan.service();
-        InetSocketAddress client = new InetSocketAddress(plan.sourceAddress().inet(plan.family()), connection.id);
+        InetSocketAddress client = new InetSocketAddress(plan.sourceAddress().inet(plan.family()), connection.port);
         if (connection
                 .header
                 .filter(header -> !header.equals(new ProxyHeader(client, plan.vip())))

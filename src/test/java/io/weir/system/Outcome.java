@@ -14,12 +14,14 @@ import java.util.stream.Collectors;
 /**
  * The result of one scenario run.
  *
+ * @param reusedPorts how many of the served connections came from the port of an earlier connection
  * @param details debugging output for a failed run: node logs, status reports and a list of all connections
  */
 record Outcome(
         Scenario scenario,
         double seconds,
         long connections,
+        long reusedPorts,
         List<Violation> violations,
         List<String> events,
         List<String> details) {
@@ -30,6 +32,9 @@ record Outcome(
                 site.scenario,
                 history.now(),
                 history.connections().count(),
+                history.connections()
+                        .filter(connection -> connection.port != connection.id && connection.wasServed())
+                        .count(),
                 violations,
                 history.events(),
                 violations.isEmpty() ? List.of() : details(site));
@@ -57,8 +62,9 @@ record Outcome(
     }
 
     String summary() {
-        return "seed %d: %s in %.0f s, %d connections, %s"
-                .formatted(scenario.seed(), passed() ? "passed" : "FAILED", seconds, connections, scenario);
+        return "seed %d: %s in %.0f s, %d connections (%d from reused ports), %s"
+                .formatted(
+                        scenario.seed(), passed() ? "passed" : "FAILED", seconds, connections, reusedPorts, scenario);
     }
 
     /** Describes the violations. For each combination of invariant and proxy, only the first violation is shown. */

@@ -135,7 +135,7 @@ class SystemTest {
         assertScenariosPass(Stream.of(Scenario.of(seed)));
     }
 
-    static void assertScenariosPass(Stream<Scenario> scenarios) {
+    static List<Outcome> assertScenariosPass(Stream<Scenario> scenarios) {
         // Run the scenarios in parallel, because they spend most of their time waiting.
         List<CompletableFuture<Outcome>> runs = scenarios
                 .map(scenario -> CompletableFuture.supplyAsync(
@@ -148,5 +148,6 @@ class SystemTest {
                         .map(failure ->
                                 failure.report() + "\ndetails: " + failure.save(ROOT.resolve("target/system-test"))))
                 .isEmpty();
+        return runs.stream().map(CompletableFuture::join).toList();
     }
 }

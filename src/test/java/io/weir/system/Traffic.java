@@ -18,9 +18,11 @@ import io.weir.testing.Seed;
 import java.net.BindException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 
@@ -34,7 +36,11 @@ final class Traffic implements AutoCloseable {
 
     private final Site site;
     private final Random random;
-    private int nextPort = 33_000;
+
+    /** The ids of the closed connections whose ports have been reused. */
+    private final Set<Integer> reusedIds = new HashSet<>();
+
+    private int nextId = 33_000;
     private volatile boolean running;
 
     /** The client that the access lists currently deny. Empty while the lists are changing. */
@@ -159,7 +165,26 @@ final class Traffic implements AutoCloseable {
     }
 
     private void open(Plan plan) {
-        prepare(plan).ifPresent(PreparedConnection::start);
+        takeClosedPort(plan)
+                .flatMap(port -> prepare(plan, port))
+                .or(() -> prepare(plan))
+                .ifPresent(PreparedConnection::start);
+    }
+
+    /** Returns the source port of the latest connection between the same addresses that the server has closed. */
+    private synchronized Optional<Integer> takeClosedPort(Plan plan) {
+        if (!plan.service().has(Feature.REUSED_PORTS) || plan.kind() == Kind.UDP) {
+            return Optional.empty();
+        }
+        Optional<Connection> closed = site.history
+                .connections()
+                .filter(old -> old.plan.kind() == Kind.SERVER_CLOSES && !old.isOpen() && old.failure.isEmpty())
+                .filter(old -> old.plan.client().equals(plan.client())
+                        && old.plan.vip().equals(plan.vip()))
+                .filter(old -> !reusedIds.contains(old.id))
+                .reduce((_, later) -> later);
+        closed.ifPresent(old -> reusedIds.add(old.id));
+        return closed.map(old -> old.port);
     }
 
     /** A connection that is ready to start: its socket is bound, but not yet connected. */
@@ -177,7 +202,11 @@ final class Traffic implements AutoCloseable {
 
     /** Binds a socket for a planned connection. Returns empty if the port is already in use on the node. */
     synchronized Optional<PreparedConnection> prepare(Plan plan) {
-        Connection connection = new Connection(plan, nextPort++, site.history.now());
+        return prepare(plan, nextId);
+    }
+
+    private synchronized Optional<PreparedConnection> prepare(Plan plan, int port) {
+        Connection connection = new Connection(plan, nextId++, port, site.history.now());
         Host host = host(plan.client());
         boolean isOnNode = site.nodeOf(plan.client()).isPresent();
         try {
@@ -187,7 +216,8 @@ final class Traffic implements AutoCloseable {
             site.history.add(connection);
             return Optional.of(new PreparedConnection(connection, client));
         } catch (IllegalStateException e) {
-            if (e.getCause() instanceof BindException && isOnNode) {
+            // The previous socket keeps a reused port until the server has acknowledged its FIN.
+            if (e.getCause() instanceof BindException && (isOnNode || port != connection.id)) {
                 return Optional.empty();
             }
             throw e;
