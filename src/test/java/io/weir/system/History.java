@@ -105,6 +105,10 @@ final class History {
         return Optional.ofNullable(connections.get(id));
     }
 
+    Optional<Connection> latestFromPort(int clientPort) {
+        return connections().filter(connection -> connection.port == clientPort).reduce((_, later) -> later);
+    }
+
     /** The connections in the order in which they began. */
     Stream<Connection> connections() {
         return connections.values().stream();

@@ -169,7 +169,7 @@ final class RebalanceEvent {
         JsonNode finalReport = node.stream("proxies/" + proxy + "/rebalance", report -> {
             for (JsonNode client : report.path("clients")) {
                 int port = Integer.parseInt(client.asText().replaceAll(".*:", ""));
-                Connection connection = history.connection(port)
+                Connection connection = history.latestFromPort(port)
                         .orElseThrow(
                                 () -> OPERATIONS_SUCCEED.violated(proxy + ": an unknown client was reset: " + client));
                 resetByThisRun.add(connection);
