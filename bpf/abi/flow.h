@@ -250,7 +250,7 @@ WEIR_ASSERT_SIZE(struct flow_addresses, 64);
  */
 struct flow_bucket {
 	/* Lookups read tag[] and then flows[]. Keeping both arrays in one struct usually saves a TLB miss. */
-	__u16 tag[FLOW_WAYS];	    /* a hash of the client's address and port; 0 if unused */
+	__u16 tag[FLOW_WAYS];	    /* a hash of the client's address and port, or a TAG_* value; 0 if unused */
 	__u16 lru_clock;	    /* a logical clock that provides the values for lru_stamp */
 	__u8 inserts;		    /* counts insertions, so that a CPU can detect a concurrent insertion */
 	__u8 overflowed;	    /* nonzero if some flows did not fit here and were stored in the next bucket */
