@@ -370,7 +370,7 @@ static __always_inline int forward_with_new_hop_inline(hook_context *context, __
 
 /*
  * Forwards a reply whose cached next hop may be stale. If the caller resumed after the route lookup instead, it would
- * keep more variables on the stack, which slows every packet by about 5%.
+ * keep more variables on the stack, which slows all packets; see COST.md.
  */
 __noinline int forward_with_new_hop(hook_context *context, __u32 id, __u64 word, __u32 family)
 {
