@@ -28,8 +28,7 @@ __noinline int find_closed_flow(struct flow_entry *entry)
 	__u64 ways, way;
 	__u32 id;
 
-	/* During an upgrade, has_ended_here() must still find the ended flow, or the old table's copy would revive it. */
-	if (!bucket || is_expiry_paused(settings_find(), jiffies()))
+	if (!bucket)
 		return NO_FLOW;
 	ways = tagged_ways(bucket, entry->home.tag);
 	if (bucket->overflowed || !ways || ways & (ways - 1))
@@ -37,15 +36,12 @@ __noinline int find_closed_flow(struct flow_entry *entry)
 	way = first_way(ways);
 	id = flow_id(entry->home.bucket, way);
 	return bucket->flows[way].flags & FLOW_CLOSED_BY_TARGET &&
-			       record_matches(entry, id, DIRECTION_FORWARD, CONFIRMED | REPLACED) ?
+			       record_matches(entry, id, DIRECTION_FORWARD, CONFIRMED) ?
 		       (int)id :
 		       NO_FLOW;
 }
 
-/*
- * Like bucket_for_new_client(), but first ends a closed flow from the same client port, as track_syn() does. That
- * flow's record is also hidden, so that the rest of the new handshake stays in the fast path.
- */
+/* Like bucket_for_new_client(), but first ends a closed flow from the same client port, as track_syn() does. */
 static __always_inline struct flow_bucket *bucket_for_new_flow(struct flow_entry *entry, __u32 *inserts)
 {
 	struct flow_bucket *bucket = bucket_for_new_client(entry, inserts);
@@ -54,10 +50,7 @@ static __always_inline struct flow_bucket *bucket_for_new_flow(struct flow_entry
 	if (likely(bucket))
 		return bucket;
 	closed = find_closed_flow(entry);
-	if (closed < 0)
-		return NULL;
-	flow_change(closed, flow_word(&entry->flow), ON_END, 0);
-	return record_forget(closed, flow_word(&entry->flow)) ? bucket_find(entry->home.bucket) : NULL;
+	return closed >= 0 && end_and_forget(closed, flow_word(&entry->flow)) ? bucket_find(entry->home.bucket) : NULL;
 }
 
 /*

@@ -63,13 +63,29 @@ __noinline bool record_forget(__u32 id, __u64 word)
 	return is_forgotten;
 }
 
+/*
+ * Ends a flow that its target has closed, and hides its record. The client's next handshake from the same port can then
+ * take the fast path. Returns false if the record stays visible.
+ */
+static __always_inline bool end_and_forget(__u32 id, __u64 word)
+{
+	/*
+	 * If another CPU has ended the flow, that CPU may still be reading the record for its event. During an upgrade,
+	 * has_ended_here() must find the record, or the old table's copy would revive the flow.
+	 */
+	return flow_change(id, word, ON_END, 0) && !is_expiry_paused(settings_find(), jiffies()) &&
+	       record_forget(id, word);
+}
+
 static __always_inline void remove_obsolete(__u32 id, __u64 word)
 {
 	if (is_in(HALF_OPEN | SHADOWED, state_of(word)))
 		remove_duplicate(id, word);
 	else if (state_of(word) == FLOW_REPLACED)
 		record_forget(id, word);
-	else /* end the old flow, because a new connection from the same client port replaces it */
+	else if (flags_of(word) & FLOW_CLOSED_BY_TARGET)
+		end_and_forget(id, word);
+	else /* end the old flow, because a new connection replaces it */
 		flow_change(id, word, ON_END, 0);
 }
 

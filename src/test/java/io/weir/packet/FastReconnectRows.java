@@ -63,6 +63,25 @@ final class FastReconnectRows {
                         });
                     }
                 }),
+                Row.of(
+                        "a client whose closed flow has lost its NAT source port reconnects in the fast path",
+                        script -> {
+                            script.setModes(FullNatRows.FULL_NAT);
+                            SnatConnection connection =
+                                    SnatConnection.defaults(script).connect();
+                            connection.sendRequest(connection.request(FIN | ACK));
+                            connection.sendReply(connection.reply(ackOfClientFin(script, FIN | ACK)));
+                            script.advanceTime(0.5);
+                            SnatConnection other = connection.withClient(Role.OTHER_CLIENT);
+                            script.fromClient(other.syn())
+                                    .ending(TARGET)
+                                    .counting(Count.SYNS)
+                                    .sent(other.forwarded(other.syn()));
+
+                            script.setModes(Modes.NONE);
+
+                            assertFast(script, script::handshake);
+                        }),
                 Row.of("a connection from the port of a closed connection gets its PROXY header in XDP", script -> {
                     ClosingRows.openAndClose(script);
                     ProxiedConnection proxied = ProxiedConnection.v2(script);
