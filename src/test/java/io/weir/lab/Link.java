@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /** A veth pair between two hosts. */
 public record Link(Host host, String device, Host peer, String peerDevice) {
@@ -37,6 +38,32 @@ public record Link(Host host, String device, Host peer, String peerDevice) {
     /** Restores the default offloads of a veth pair. Call this only while neither end has a native XDP program. */
     Link withOffloads() {
         return setOffloads("tx on tso on gso on gro off");
+    }
+
+    /**
+     * Gives both ends a queue for each CPU, so that the CPU that sends a frame also receives it. A single queue is served
+     * by one CPU at a time. If that CPU is busy, a flood from another CPU keeps the queue full, and most frames are lost.
+     */
+    Link withQueuePerCpu() {
+        int cpus = Integer.parseInt(host.run("nproc --all").strip());
+        // XDP requires a receive queue for each of the peer's transmit queues, so add the receive queues first.
+        for (String direction : List.of("rx", "tx")) {
+            host.run("ethtool -L %s %s %d".formatted(device, direction, cpus));
+            peer.run("ethtool -L %s %s %d".formatted(peerDevice, direction, cpus));
+        }
+        steerTransmitsByCpu(host, device, cpus);
+        steerTransmitsByCpu(peer, peerDevice, cpus);
+        return this;
+    }
+
+    /** Sets up transmit packet steering (XPS). Only a new mount of sysfs shows the host's own interfaces. */
+    private static void steerTransmitsByCpu(Host host, String device, int cpus) {
+        StringBuilder script = new StringBuilder("mount -t sysfs sysfs /sys\n");
+        for (int cpu = 0; cpus > 1 && cpu < cpus; cpu++) {
+            String mask = Integer.toHexString(1 << cpu % 32) + ",00000000".repeat(cpu / 32);
+            script.append("echo %s >/sys/class/net/%s/queues/tx-%d/xps_cpus\n".formatted(mask, device, cpu));
+        }
+        host.command("unshare", "--mount", "sh", "-ec", script.toString());
     }
 
     /** Attaches a no-op XDP program, which a veth needs in order to receive XDP_TX frames. */

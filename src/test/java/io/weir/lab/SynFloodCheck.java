@@ -133,9 +133,11 @@ final class SynFloodCheck {
 
     /**
      * Adds a host that sends the SYN flood over its own link. If the flood shared the clients' link, it would fill the
-     * queue there, and client packets would be lost before they reach Weir.
+     * queue there, and client packets would be lost before they reach Weir. The flood does share the servers' links, so
+     * those get a queue for each CPU.
      */
     static Host addFlooder(Site site) {
+        site.links().forEach(Link::withQueuePerCpu);
         Host flooder = site.lab().host("flooder");
         site.lab().link(site.balancer(), "flood", flooder, "eth0").withoutOffloads();
         site.balancer().address("flood", "10.63.0.1/24");
