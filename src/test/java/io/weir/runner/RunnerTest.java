@@ -52,6 +52,8 @@ class RunnerTest {
         assertThat(output.toString(StandardCharsets.UTF_8))
                 .contains("FAILED Crashing: the JVM exited with code 0", "output before the crash")
                 .contains("Failing > fails()", "AssertionError: wrong value", "IllegalStateException: cleanup failed")
+                .containsPattern(
+                        "(?s)end of the output of [^\n]*Invalid\n.*> fails\\(\\): [a-z.]*AssertionError: wrong value")
                 .contains("SKIPPED RunnerTest$Passing > this_test_skips_itself(): needs a feature")
                 .contains("junit_rejects_a_private_test()' must not be private")
                 .doesNotContain("output without a line break")

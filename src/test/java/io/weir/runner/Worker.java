@@ -37,6 +37,8 @@ import org.junit.platform.launcher.core.LauncherFactory;
  */
 public final class Worker implements TestExecutionListener {
 
+    private static final int MAX_REASON_LENGTH = 1000;
+
     private final PrintStream out = System.out; // some tests replace System.out
     private final Launcher launcher = LauncherFactory.create();
     private final Selection selection = Selection.parse(System.getProperty("weir.tests", ""));
@@ -134,13 +136,21 @@ public final class Worker implements TestExecutionListener {
                 executionSkipped(
                         test, result.getThrowable().map(Throwable::getMessage).orElse("aborted"));
             case FAILED -> {
-                report(Kind.FAILED, name(test));
+                report(
+                        Kind.FAILED,
+                        name(test) + result.getThrowable().map(Worker::reason).orElse(""));
                 result.getThrowable()
                         .map(ExceptionUtils::readStackTrace)
                         .map(Event::quote)
                         .ifPresent(out::print);
             }
         }
+    }
+
+    /** Summarizes a failure for the last lines of the report, because a CI service may keep only the end of a log. */
+    private static String reason(Throwable failure) {
+        String text = failure.toString().replaceAll("\\s+", " ");
+        return ": " + (text.length() > MAX_REASON_LENGTH ? text.substring(0, MAX_REASON_LENGTH) + "..." : text);
     }
 
     /** Returns a name such as "Class > Nested > method()". */
