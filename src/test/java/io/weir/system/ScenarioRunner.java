@@ -20,6 +20,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Runs one scenario. The run stops at the first step that violates an invariant. */
@@ -220,6 +222,7 @@ final class ScenarioRunner {
                 connection -> connection.isDueForIdleReset(history.now() - RESET_DELAY_SEC)
                         && !history.mayBeLost(connection));
         ConnectionCountCheck.awaitMatch(site);
+        awaitNoPendingConnection();
         site.scenario.services().forEach(new ExplainCheck(site, traffic)::check);
         history.log("close all connections");
         history.connections().forEach(connection -> connection.finishRequested = true);
@@ -228,14 +231,51 @@ final class ScenarioRunner {
         awaitNoOutage();
     }
 
-    private void awaitClosed(Violation.Invariant invariant, Duration timeout, Predicate<Connection> mustClose) {
-        invariant.await(
-                timeout,
+    /** A connection that got its server during the explain check would advance the round robin past the prediction. */
+    private void awaitNoPendingConnection() {
+        NEW_CONNECTIONS_SUCCEED.await(
+                CONNECTION_TIMEOUT,
                 () -> history.connections()
-                        .filter(connection -> connection.isOpen() && mustClose.test(connection))
-                        .map(connection -> connection + "; it is still open at the "
-                                + (connection.isOpenAtClient() ? "client" : "server"))
+                        .filter(connection ->
+                                connection.isOpenAtClient() && !connection.wasServed() && !connection.plan.isDenied())
+                        .map(connection -> connection + "; it still waits for a server")
                         .findFirst());
+    }
+
+    private void awaitClosed(Violation.Invariant invariant, Duration timeout, Predicate<Connection> mustClose) {
+        Supplier<Optional<Connection>> firstOpen = () -> history.connections()
+                .filter(connection -> connection.isOpen() && mustClose.test(connection))
+                .findFirst();
+        try {
+            invariant.await(
+                    timeout,
+                    () -> firstOpen
+                            .get()
+                            .map(connection -> connection + "; it is still open at the " + openEnds(connection)));
+        } catch (Violation violation) {
+            throw invariant.violated(violation.getMessage()
+                    + firstOpen.get().map(this::flowsOnNodes).orElse(""));
+        }
+    }
+
+    private static String openEnds(Connection connection) {
+        if (connection.isOpenAtClient() && connection.isOpenAtServer()) {
+            return "client and the server";
+        }
+        return connection.isOpenAtClient() ? "client" : "server";
+    }
+
+    /** Describes what each node's flow table holds for the connection's client address and port. */
+    private String flowsOnNodes(Connection connection) {
+        String client = connection.plan.sourceAddress().withPort(connection.plan.family(), connection.port);
+        return site.nodes.stream()
+                .map(node -> "; " + node + " lists "
+                        + node.get("connections")
+                                .path("connections")
+                                .valueStream()
+                                .filter(flow -> flow.path("client").asText().equals(client))
+                                .toList())
+                .collect(Collectors.joining());
     }
 
     private void awaitNoOutage() {
