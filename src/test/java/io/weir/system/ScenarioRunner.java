@@ -265,17 +265,25 @@ final class ScenarioRunner {
         return connection.isOpenAtClient() ? "client" : "server";
     }
 
-    /** Describes what each node's flow table holds for the connection's client address and port. */
+    /** Describes the flows that each node lists for the connection's client address and port. */
     private String flowsOnNodes(Connection connection) {
         String client = connection.plan.sourceAddress().withPort(connection.plan.family(), connection.port);
         return site.nodes.stream()
-                .map(node -> "; " + node + " lists "
-                        + node.get("connections")
-                                .path("connections")
-                                .valueStream()
-                                .filter(flow -> flow.path("client").asText().equals(client))
-                                .toList())
+                .map(node -> "; " + node + " " + listedFlows(node, client))
                 .collect(Collectors.joining());
+    }
+
+    private static String listedFlows(Node node, String client) {
+        try {
+            return "lists "
+                    + node.get("connections")
+                            .path("connections")
+                            .valueStream()
+                            .filter(flow -> flow.path("client").asText().equals(client))
+                            .toList();
+        } catch (RuntimeException e) { // must not hide the violation that is being reported
+            return "does not answer: " + e;
+        }
     }
 
     private void awaitNoOutage() {
