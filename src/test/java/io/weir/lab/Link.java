@@ -51,16 +51,19 @@ public record Link(Host host, String device, Host peer, String peerDevice) {
             host.run("ethtool -L %s %s %d".formatted(device, direction, cpus));
             peer.run("ethtool -L %s %s %d".formatted(peerDevice, direction, cpus));
         }
-        steerTransmitsByCpu(host, device, cpus);
-        steerTransmitsByCpu(peer, peerDevice, cpus);
+        if (cpus > 1) { // an interface with a single queue has no XPS settings
+            steerTransmitsByCpu(host, device, cpus);
+            steerTransmitsByCpu(peer, peerDevice, cpus);
+        }
         return this;
     }
 
-    /** Sets up transmit packet steering (XPS). Only a new mount of sysfs shows the host's own interfaces. */
+    /** Sets up transmit packet steering (XPS). Mounts sysfs again, to see the namespace's interfaces. */
     private static void steerTransmitsByCpu(Host host, String device, int cpus) {
         StringBuilder script = new StringBuilder("mount -t sysfs sysfs /sys\n");
-        for (int cpu = 0; cpus > 1 && cpu < cpus; cpu++) {
-            String mask = Integer.toHexString(1 << cpu % 32) + ",00000000".repeat(cpu / 32);
+        for (int cpu = 0; cpu < cpus; cpu++) {
+            // The kernel reads a CPU mask as groups of 32 bits, separated by commas.
+            String mask = Integer.toHexString(1 << (cpu % 32)) + ",00000000".repeat(cpu / 32);
             script.append("echo %s >/sys/class/net/%s/queues/tx-%d/xps_cpus\n".formatted(mask, device, cpu));
         }
         host.command("unshare", "--mount", "sh", "-ec", script.toString());
