@@ -52,12 +52,13 @@ class RunnerTest {
         assertThat(output.toString(StandardCharsets.UTF_8))
                 .contains("FAILED Crashing: the JVM exited with code 0", "output before the crash")
                 .contains("Failing > fails()", "AssertionError: wrong value", "IllegalStateException: cleanup failed")
-                .containsPattern(
-                        "(?s)end of the output of [^\n]*Invalid\n.*> fails\\(\\): [a-z.]*AssertionError: wrong value")
                 .contains("SKIPPED RunnerTest$Passing > this_test_skips_itself(): needs a feature")
                 .contains("junit_rejects_a_private_test()' must not be private")
                 .doesNotContain("output without a line break")
                 .endsWith("\n1 passed, 4 failed, 1 skipped\n");
+        String text = output.toString(StandardCharsets.UTF_8);
+        String summary = text.substring(text.lastIndexOf("---- end of the output"));
+        assertThat(summary).contains("Failing > fails(): java.lang.AssertionError: wrong value");
         assertThat(report.logFile(Passing.class)).content().contains("output without a line break");
     }
 
