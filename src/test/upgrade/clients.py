@@ -1,15 +1,18 @@
-"""Clients for the keys that earlier revisions lack: clients.py KIND ADDRESS PORT. Each exits with 1 if it fails.
+"""The clients of together.sh: clients.py KIND ADDRESS PORT. Each exits with 1 if it fails.
 
 hold       opens five connections, and uses them again after SIGUSR1
+reuse      opens five connections from the ports of closed ones, and then one from a fresh port. Uses them from SIGUSR2 until SIGUSR1
 idle       opens a connection, and waits until it is reset
 datagrams  sends datagrams from one socket, which both of echo.py's UDP ports must answer
 large      sends datagrams without DF that exceed the MTU, and again after SIGUSR1. The server must see the same sender
 """
 
+import errno
 import os
 import signal
 import socket
 import sys
+import time
 
 LONGEST_SECONDS = 600
 IP_MTU_DISCOVER, IP_PMTUDISC_DONT = 10, 0  # from <linux/in.h>
@@ -27,6 +30,37 @@ def connect(service, count):
         exchange(connection)
     print("connected", flush=True)
     return connections
+
+
+def reconnect(connection):
+    """Lets the server close first, so that the client's port skips TIME-WAIT. Returns a new connection from that port."""
+    local, service = connection.getsockname(), connection.getpeername()
+    with connection:
+        connection.sendall(b"close")
+        if connection.recv(1):
+            sys.exit("the server did not close the connection")
+    while True:
+        try:
+            return socket.create_connection(service, timeout=10, source_address=local)
+        except OSError as error:
+            if error.errno != errno.EADDRINUSE:
+                raise
+            time.sleep(0.001)  # the port is in use until the server acknowledges the client's FIN
+
+
+def reuse(service):
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1, signal.SIGUSR2])
+    connections = [reconnect(socket.create_connection(service, timeout=10)) for _ in range(5)]
+    for connection in connections:
+        exchange(connection)
+    connections += connect(service, 1)
+    signal.sigwait([signal.SIGUSR2])
+    while True:
+        for connection in connections:
+            exchange(connection)
+        if signal.sigtimedwait([signal.SIGUSR1], 0.1):
+            break
+    print(f"{len(connections)} connections still work")
 
 
 def hold(service):
@@ -88,4 +122,4 @@ def large(service):
 
 
 signal.alarm(LONGEST_SECONDS)  # the script that waits for this client may have been killed
-{"hold": hold, "idle": idle, "datagrams": datagrams, "large": large}[sys.argv[1]]((sys.argv[2], int(sys.argv[3])))
+{"hold": hold, "reuse": reuse, "idle": idle, "datagrams": datagrams, "large": large}[sys.argv[1]]((sys.argv[2], int(sys.argv[3])))

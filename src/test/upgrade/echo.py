@@ -1,4 +1,4 @@
-"""Echoes what each connection sends: echo.py ADDRESS PORT.
+"""Echoes what each connection sends: echo.py ADDRESS PORT. The message "close" closes the connection instead.
 
 Also echoes datagrams on PORT and the next port, after a line that names that port and the sender.
 """
@@ -11,7 +11,7 @@ import threading
 
 def echo(connection):
     with connection, contextlib.suppress(ConnectionResetError):
-        while data := connection.recv(4096):
+        while (data := connection.recv(4096)) not in (b"", b"close"):
             connection.sendall(data)
 
 

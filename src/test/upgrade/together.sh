@@ -4,6 +4,7 @@
 # The script checks that:
 #
 # - TCP connections and flows of fragmented datagrams survive when their traffic is rerouted to the other node and back.
+# - So do connections that reuse the client port of a closed connection.
 # - The new node does not replicate full NAT or IPv6-to-IPv4 connections if the old node lacks that feature. It must count them in the
 #   metric lb_unprotected_connections.
 # - Open IPv6-to-IPv4 connections do not hinder the replication of other connections.
@@ -191,15 +192,39 @@ connect() {
 	processes+=($!)
 	await "the client '$1' is connected" grep -q connected "$work/$1.log"
 }
-# Signals a "hold" or "large" client to use its idle connections again, and waits until it exits. Usage: resume NAME PID
+# Signals a "hold", "reuse" or "large" client to use its idle connections again, and waits until it exits. Usage: resume NAME PID
 resume() {
 	kill -USR1 "$2" || true
 	wait "$2" || status=$?
 	echo "$1: $(tail -n 1 "$work/$1.log")"
 }
-for host in old new; do
-	await "the $host node has dropped the replicas of the closed connections" metric "$host" lb_cluster_conntrack_sync "== 0"
+await_no_replicas() {
+	for host in old new; do
+		await "the $host node has dropped the replicas of the closed connections" metric "$host" lb_cluster_conntrack_sync "== 0"
+	done
+}
+# Opens connections from reused client ports through one node, and continues them through the other. Usage: move_reused FROM TO PORT
+move_reused() {
+	await_no_replicas
+	route_via "$1"
+	connect "reused-$1-$3" reuse "$3"
+	local client=$!
+	# The sixth connection is replicated last, so its replica proves that the other five are no longer those of the closed connections.
+	await "the $2 node has replicas of the connections from reused ports" metric "$2" lb_cluster_conntrack_sync "== 6"
+	route_via "$2"
+	kill -USR2 "$client"
+	# Close only after the first node has given the connections up. Released versions do not report FINs to a peer that also has the flow.
+	await "the $1 node has given up the connections from reused ports" metric "$1" lb_cluster_conntrack_sync "== 6"
+	resume "reused-$1-$3" "$client"
+}
+ports=(80)
+[[ $expected == unprotected ]] || ports+=(82) # in full NAT, a connection breaks if its replica is outdated
+for port in "${ports[@]}"; do
+	move_reused old new "$port"
+	move_reused new old "$port"
 done
+
+await_no_replicas
 connect quiet hold 81
 quiet=$!
 await "the node of this revision has replicas of the earlier node's quiet connections" metric new lb_cluster_conntrack_sync "== 5"
@@ -225,9 +250,7 @@ resume quiet "$quiet"
 resume routed "$routed"
 
 # Test fragmented UDP flows last, because UDP flows stay until their timeout and would change the replica counts above.
-for host in old new; do
-	await "the $host node has no replicas left" metric "$host" lb_cluster_conntrack_sync "== 0"
-done
+await_no_replicas
 # Open the connections for the upgrade below now, while the number of replicas is still exact. They stay idle, so they keep their owner.
 route_via new
 connect orphaned hold 80
