@@ -1,5 +1,7 @@
 package io.weir.testing;
 
+import io.weir.node.host.RuntimeFile;
+import io.weir.node.reload.ReloadRecord;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -47,6 +49,10 @@ public final class Leftovers {
         removeNamespaces(children(NETNS_DIR).stream()
                 .filter(namespace -> matchesName(name(namespace), name))
                 .toList());
+        children(BPF_FS).stream()
+                .filter(pins -> matchesName(name(pins), name))
+                .flatMap(pins -> Stream.concat(Stream.of(pins), children(pins).stream())) // a lab has one for each node
+                .forEach(Leftovers::removeRuntimeFiles);
         for (Path directory : List.of(BPF_FS, TEMP_DIR)) {
             children(directory).stream()
                     .filter(path -> matchesName(name(path), name))
@@ -56,6 +62,15 @@ public final class Leftovers {
         tree(RUN_DIR.resolve("weir")).stream()
                 .filter(path -> name(path).matches(".*" + name + "([^0-9].*)?"))
                 .forEach(Leftovers::removeTree);
+    }
+
+    /**
+     * Removes a node's files in /run/weir, whose names contain only a hash of the pin path. Every start checks the
+     * permissions of all files there, so leftovers would slow the starts of later tests and benchmarks.
+     */
+    private static void removeRuntimeFiles(Path pinPath) {
+        Stream.of(RuntimeFile.values()).forEach(file -> file.of(pinPath).remove());
+        new ReloadRecord(ReloadRecord.of(pinPath)).remove();
     }
 
     private static boolean matchesName(String candidate, String name) {

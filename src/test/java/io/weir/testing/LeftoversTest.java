@@ -2,6 +2,8 @@ package io.weir.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.linux.files.OwnFiles;
+import io.weir.node.host.RuntimeFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,12 +51,14 @@ class LeftoversTest {
     }
 
     private static List<Path> resourcePaths(String name) {
-        return List.of(namespace(name), Path.of("/sys/fs/bpf", name), TEMP_DIR.resolve(name + "-file"));
+        Path pins = Path.of("/sys/fs/bpf", name);
+        return List.of(namespace(name), pins, RuntimeFile.HEALTH.path(pins), TEMP_DIR.resolve(name + "-file"));
     }
 
     private static void createResources(String name) throws IOException {
         Run.command("ip", "netns", "add", name + "-host");
         Files.createDirectories(Path.of("/sys/fs/bpf", name, "maps"));
+        OwnFiles.replace(RuntimeFile.HEALTH.path(Path.of("/sys/fs/bpf", name)), "left", OwnFiles.FOR_ALL);
         Files.writeString(TEMP_DIR.resolve(name + "-file"), "left");
     }
 
