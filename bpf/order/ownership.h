@@ -47,22 +47,39 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 }
 
 /*
- * Whether a peer reports a full NAT connection as open, although this node has seen it close.
- *
- * The caller must ignore such a report. Storing it would overwrite our closed flow, and the peer might then never learn
- * of the close.
+ * Whether a peer reports the connection of our flow, rather than another one from the same client port. Without a
+ * random translation, two connections to one target look the same. If ours has closed, the peer's is then another one
+ * if it began after our last packet, with some tolerance for a delayed report.
  */
-static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
-					    const struct settings *settings)
+static __always_inline bool reports_own_connection(const struct flow_order *order, __u32 id, const struct flow *flow,
+						   const struct flow_entry *entry, const struct settings *settings)
 {
-	const struct flow *flow;
-	int id;
+	return is_same_connection(id, entry) &&
+	       (has_random_translation(flow) || is_open(flow, flow_word(flow)) ||
+		elapsed(flow->seen, entry->flow.seen) <= order->age + settings->hz / 2);
+}
 
-	if (!entry->flow.source_port || flags_mean_closing(&entry->flow, entry->flow.flags))
-		return false;
-	id = flow_find(entry, DIRECTION_FORWARD, STATE(FLOW_CLOSING));
-	flow = id < 0 ? NULL : flow_at(id);
-	return flow && is_same_connection(id, entry) && may_be_same_age(order, flow, entry, settings);
+/*
+ * The part of resolve_ownership() for a local flow in FLOW_CLOSING:
+ * - If the client has reconnected through the peer, give_up ends our flow. Packets match a local flow before a
+ *   replica, so after a failover the new connection would otherwise get the old target and source port.
+ * - If the peer reports the same full NAT connection as open, returns ORDER_KEPT. Storing that report would overwrite
+ *   our closed flow, and the peer might then never learn of the close.
+ */
+static __always_inline enum order_result resolve_closed_flow(const struct flow_order *order, struct flow_entry *entry,
+							     bool give_up, const struct settings *settings)
+{
+	const int id = flow_find(entry, DIRECTION_FORWARD, STATE(FLOW_CLOSING));
+	const struct flow *flow = id < 0 ? NULL : flow_at(id);
+
+	if (!flow)
+		return ORDER_DONE;
+	if (reports_own_connection(order, id, flow, entry, settings) && may_be_same_age(order, flow, entry, settings))
+		return flow->source_port && !flags_mean_closing(&entry->flow, entry->flow.flags) ? ORDER_KEPT :
+												   ORDER_DONE;
+	if (give_up && elapsed(flow->created, entry->flow.seen) >= order->age)
+		flow_change(id, flow_word(&entry->flow), ON_END, 0);
+	return ORDER_DONE;
 }
 
 /*
@@ -75,6 +92,7 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 {
 	const struct settings *settings = settings_find();
 	struct shadow_state *state = shadow_state_find();
+	enum flow_event event = ON_MOVED_TO_PEER;
 	const struct flow *flow;
 	__u32 idle;
 	int id;
@@ -84,14 +102,17 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 	id = flow_find(entry, DIRECTION_FORWARD, CONFIRMED & ~STATE(FLOW_CLOSING));
 	flow = id < 0 ? NULL : flow_at(id);
 	if (!flow)
-		return is_closing_here(order, entry, settings) ? ORDER_KEPT : ORDER_DONE;
+		return resolve_closed_flow(order, entry, give_up, settings);
 	idle = elapsed(flow->seen, jiffies());
-	if (!is_same_connection(id, entry)) {
+	if (!reports_own_connection(order, id, flow, entry, settings)) {
 		/*
 		 * Our flow and the peer's flow are different connections from the same client port. Keep the newer one.
 		 */
 		if (elapsed(flow->created, entry->flow.seen) < order->age)
 			return ORDER_KEPT;
+		/* The peer will not log a connection that has closed here. */
+		if (!is_open(flow, flow_word(flow)))
+			event = ON_END;
 	} else if (idle < order->idle || idle < 2 * settings->hz || peer_missed_close(order, flow, entry, settings)) {
 		if (entry->flow.flags && is_peer_current(order, flow, entry->flow.seen, settings))
 			merge_close_flags(id, flow, entry);
@@ -101,7 +122,7 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 		return ORDER_DONE;
 	/* Count first: a drain that sees the lower connection count must also see the handover. */
 	__sync_fetch_and_add(&state->handovers, 1);
-	return flow_change(id, flow_word(&entry->flow), ON_MOVED_TO_PEER, 0) ? ORDER_DONE : ORDER_KEPT;
+	return flow_change(id, flow_word(&entry->flow), event, 0) ? ORDER_DONE : ORDER_KEPT;
 }
 
 /*

@@ -135,13 +135,16 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
                 .collect(Collectors.joining("\n  "));
         // With a short interval, a peer's count would rarely be out of date when the connections move.
         int drainCheckMs = scenario.has(Feature.DRAIN_FAILOVER) ? 2000 : 200;
+        // The flows of closed connections must outlast a quick failback.
+        int closingTimeoutSec = scenario.has(Feature.QUICK_FAILBACK) ? 10 : 3;
         return """
                 {:proxies
                  [%s]
                  :settings
-                 {:closing-timeout-sec 3 :udp-timeout-sec 3 :recovery-step-sec 0 :drain-check-interval-ms %d%s}}
+                 {:closing-timeout-sec %d :udp-timeout-sec 3 :recovery-step-sec 0 :drain-check-interval-ms %d%s}}
                 """.formatted(
                         proxies,
+                        closingTimeoutSec,
                         drainCheckMs,
                         nodeSettings.stream().map(line -> "\n  " + line).collect(Collectors.joining()));
     }

@@ -83,6 +83,10 @@ final class Connection {
             return new InetSocketAddress(service.vip().inet(family), port);
         }
 
+        Plan withKind(Kind otherKind) {
+            return new Plan(service, proxy, port, family, client, otherKind, opening, isBlocked);
+        }
+
         Family targetFamily() {
             return service.targetFamily(family);
         }

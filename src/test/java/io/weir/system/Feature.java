@@ -143,7 +143,9 @@ enum Feature {
     SLOW_ADDRESS_HOOK(Kind.NEWER_SITE),
 
     /** Clients connect from the ports of connections that have just closed, as proxies and NAT gateways do. */
-    REUSED_PORTS(Kind.NEWER_OPTION);
+    REUSED_PORTS(Kind.NEWER_OPTION),
+    /** See {@link QuickFailback}. */
+    QUICK_FAILBACK(Kind.NEWER_EVENT);
 
     /**
      * The categories of features. Five of them apply to a single service: MODE, FAMILY, OPTION, NEWER_OPTION and
@@ -265,6 +267,7 @@ enum Feature {
             // A :per-datagram reply is lost if it reaches another node than its request. See docs/clouds.md.
             case SLOW_ADDRESS_HOOK -> List.of(PER_DATAGRAM);
             case UNREPLICATED_FAILOVER -> List.of(BGP); // the event needs NAT, which conflicts with BGP
+            case QUICK_FAILBACK -> List.of(BGP); // the event needs a single master
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);
             case PROXY_V1 -> List.of(PROXY_V2);

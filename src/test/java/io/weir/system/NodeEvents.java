@@ -41,6 +41,11 @@ record NodeEvents(Site site, History history) {
     }
 
     void standby(boolean withReboot) {
+        standby(withReboot ? node -> reboot(node, false, Node::startAndAwait) : _ -> ScenarioRunner.letTrafficRun());
+    }
+
+    /** Puts the active node into standby, runs the action once the VIPs have left that node, and ends the standby. */
+    void standby(Consumer<Node> whileInStandby) {
         Node node = site.steering.activeNode();
         history.log("standby " + node);
         Period movePeriod = history.begin(Rule.MOVING, _ -> site.steering.usesAllNodes());
@@ -56,11 +61,7 @@ record NodeEvents(Site site, History history) {
         movePeriod.end();
         history.log("the VIPs have left " + node);
         command.join();
-        if (withReboot) {
-            reboot(node, false, Node::startAndAwait);
-        } else {
-            ScenarioRunner.letTrafficRun();
-        }
+        whileInStandby.accept(node);
         history.log("standby --off " + node);
         history.during(Rule.MOVING, _ -> site.steering.usesAllNodes(), () -> {
             node.call("DELETE", "standby", Map.of());

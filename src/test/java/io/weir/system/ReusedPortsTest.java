@@ -14,6 +14,7 @@ import static io.weir.system.Feature.NAT;
 import static io.weir.system.Feature.ONE_SWITCH;
 import static io.weir.system.Feature.POWER_OFF;
 import static io.weir.system.Feature.PROXY_V2;
+import static io.weir.system.Feature.QUICK_FAILBACK;
 import static io.weir.system.Feature.RESIZE;
 import static io.weir.system.Feature.REUSED_PORTS;
 import static io.weir.system.Feature.ROUND_ROBIN;
@@ -44,6 +45,18 @@ class ReusedPortsTest {
                 inXdp(4, FULL_NAT, SNI, PROXY_V2),
                 inXdp(5, NAT, PROXY_V2),
                 scenario(6, EnumSet.of(GATEWAY, IPV4, FULL_NAT, SERVERS_ON_NODES, CLIENTS_ON_NODES)));
+    }
+
+    @Test
+    void connections_from_reused_client_ports_survive_a_quick_failback() {
+        assertScenariosPass(
+                withFailback(7, NAT, ROUND_ROBIN), withFailback(8, FULL_NAT), withFailback(9, DSR, ROUND_ROBIN));
+    }
+
+    private static Scenario withFailback(long seed, Feature mode, Feature... options) {
+        Set<Feature> features = EnumSet.of(mode, options);
+        features.addAll(List.of(ONE_SWITCH, XDP_NATIVE, DUAL_STACK, REUSED_PORTS, QUICK_FAILBACK));
+        return Scenario.withOneService(seed, features);
     }
 
     private static void assertScenariosPass(Scenario... scenarios) {

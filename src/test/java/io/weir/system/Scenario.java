@@ -62,9 +62,10 @@ record Scenario(
                 .withConfigFaults()
                 .withNewerEvents()
                 .withOptionalEvent(Feature.DRAIN_FAILOVER);
-        return services.stream().anyMatch(UnreplicatedFailover::appliesTo)
-                ? scenario.withEvents(List.of(Feature.UNREPLICATED_FAILOVER), random)
-                : scenario;
+        if (services.stream().anyMatch(UnreplicatedFailover::appliesTo)) {
+            scenario = scenario.withEvents(List.of(Feature.UNREPLICATED_FAILOVER), random);
+        }
+        return scenario.has(Feature.BGP) ? scenario : scenario.withOptionalEvent(Feature.QUICK_FAILBACK);
     }
 
     /**

@@ -37,7 +37,7 @@ final class Traffic implements AutoCloseable {
     private final Site site;
     private final Random random;
 
-    /** The ids of the closed connections whose ports have been reused. */
+    /** The ids of the connections whose ports have been reused, or are reserved for reuse. */
     private final Set<Integer> reusedIds = new HashSet<>();
 
     private int nextId = 33_000;
@@ -187,6 +187,11 @@ final class Traffic implements AutoCloseable {
         return closed.map(old -> old.port);
     }
 
+    /** Keeps the random traffic from reusing this connection's source port. */
+    synchronized void reservePort(Connection connection) {
+        reusedIds.add(connection.id);
+    }
+
     /** A connection that is ready to start: its socket is bound, but not yet connected. */
     record PreparedConnection(Connection connection, Runnable client) {
         Connection start() {
@@ -205,7 +210,7 @@ final class Traffic implements AutoCloseable {
         return prepare(plan, nextId);
     }
 
-    private synchronized Optional<PreparedConnection> prepare(Plan plan, int port) {
+    synchronized Optional<PreparedConnection> prepare(Plan plan, int port) {
         Connection connection = new Connection(plan, nextId++, port, site.history.now());
         Host host = host(plan.client());
         boolean isOnNode = site.nodeOf(plan.client()).isPresent();

@@ -79,6 +79,12 @@ final class Flow {
         return states.contains(state);
     }
 
+    /** Whether the connection is established, and neither a reset nor a FIN from both ends has closed it. */
+    boolean isOpen() {
+        int bothFins = FIN_CLIENT | FIN_TARGET;
+        return state == State.ESTABLISHED && (flags & RESET) == 0 && (flags & bothFins) != bothFins;
+    }
+
     /** A flow's state and flags, which are always updated together. */
     record Status(State state, int flags) {
 

@@ -10,6 +10,9 @@ import io.weir.packet.Tables.State;
 /** Models how the data path stores and takes over the flows that peers replicate to this node. */
 final class ReplicaModel {
 
+    private static final long USUAL_REPORT_DELAY_JIFFIES = Setup.HZ / 2;
+    private static final long MAX_REPORT_DELAY_JIFFIES = 5L * Setup.HZ;
+
     private final ModelState state;
 
     ReplicaModel(ModelState state) {
@@ -68,21 +71,33 @@ final class ReplicaModel {
             return false;
         }
         Flow local = state.table.findForward(flow.key, Flow.CONFIRMED, state.now);
-        boolean hasLocal = local != null && local.state == State.ESTABLISHED;
-        if (hasLocal && !peerWins(local, flow, reported)) {
-            return false;
-        }
-        if (hasLocal) {
+        if (local != null && local.state == State.ESTABLISHED) {
+            if (!peerWins(local, flow, reported)) {
+                return false;
+            }
+            state.end(local);
+        } else if (local != null && hasClientReconnected(local, flow)) {
             state.end(local);
         }
         state.put(flow);
         return true;
     }
 
+    /** Whether the replica is a newer connection from the client port of a local flow in state CLOSING. */
+    private static boolean hasClientReconnected(Flow closing, Flow replica) {
+        boolean beganMuchLater = replica.created - closing.created > MAX_REPORT_DELAY_JIFFIES;
+        return replica.created >= closing.created && (beganMuchLater || !isSameConnection(closing, replica));
+    }
+
+    /** A connection that began after the last packet of a closed flow is a new one, even with the same target. */
+    private static boolean isSameConnection(Flow local, Flow replica) {
+        return local.replyKey().equals(replica.replyKey())
+                && (local.isOpen() || replica.created - local.lastSeen <= USUAL_REPORT_DELAY_JIFFIES);
+    }
+
     private boolean peerWins(Flow local, Flow flow, FlowRecord reported) {
-        if (!local.replyKey().equals(flow.replyKey())) {
-            // Our flow and the peer's have different targets, so they are different connections. Keep the newer.
-            return state.now - local.created >= ageJiffies(reported);
+        if (!isSameConnection(local, flow)) {
+            return flow.created >= local.created; // keep the newer connection
         }
         // The local flow and the peer's flow are the same connection. It belongs to the node that saw the latest
         // packet.
