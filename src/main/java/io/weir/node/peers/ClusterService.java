@@ -14,6 +14,7 @@ import io.weir.dataplane.flows.KernelReplicaTable;
 import io.weir.engine.Notice.MemberChange;
 import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.loop.Engine;
 import io.weir.flow.DisabledReplication;
 import io.weir.flow.ReplicationStatus;
@@ -24,6 +25,7 @@ import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import io.weir.model.Plural;
+import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.node.checks.TargetProbes;
 import io.weir.node.host.HostAddresses;
@@ -47,6 +49,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** This node's part in a cluster: membership, shared target state (health, drains), and flow replication. */
 public final class ClusterService implements AutoCloseable {
@@ -66,6 +69,7 @@ public final class ClusterService implements AutoCloseable {
     private volatile Supplier<Optional<String>> revisionBlocker = Optional::empty;
 
     private final UnreplicatedConnections unreplicated = new UnreplicatedConnections();
+    private final HostBoundConnections hostBound = new HostBoundConnections(this::hasPeerInService);
     private final OrphanWait orphans = new OrphanWait(this::queryOrphans);
 
     private ClusterService(NodeId self, Cluster settings, boolean resumed) {
@@ -146,13 +150,13 @@ public final class ClusterService implements AutoCloseable {
             resources
                     .add(new Scheduler(), Scheduler::close)
                     .loop("clustering", () -> awaitConfiguration(engine, thread, targets));
-            networkChanged();
             facts.setUnclaimedFlowsTest(peer -> thread.status().shadowsOf(peer) > 0);
             membership.replicateFlows(thread);
         } else {
             unreplicatedFlows = () -> dataplane.counters().expiry().flows();
             membership.replicateFlows(new DisabledReplication());
         }
+        networkChanged();
         return flows.map(FlowEventAdapter::new);
     }
 
@@ -161,10 +165,11 @@ public final class ClusterService implements AutoCloseable {
      * idle connections. Active connections need no help, because their next packet triggers the takeover.
      */
     public synchronized void networkChanged() {
+        Set<IpAddress> addresses = HostAddresses.read().ethernet().keySet().stream()
+                .filter(address -> !address.isLinkLocal())
+                .collect(Collectors.toUnmodifiableSet());
+        hostBound.updateAddresses(addresses, System.nanoTime());
         flows.ifPresent(thread -> {
-            Set<IpAddress> addresses = HostAddresses.read().ethernet().keySet().stream()
-                    .filter(address -> !address.isLinkLocal())
-                    .collect(Collectors.toUnmodifiableSet());
             thread.addresses(addresses);
             unreplicated.updateAddresses(addresses, System.nanoTime());
         });
@@ -261,6 +266,10 @@ public final class ClusterService implements AutoCloseable {
                 divideSourcePorts(event.node(), dataplane);
             }
             engine.publish(event.notice());
+        });
+        scheduler.every("host-bound", Duration.ofSeconds(1), () -> {
+            Stream<Proxy> proxies = engine.snapshot().proxies().stream().map(ProxyStatus::proxy);
+            hostBound.resetIfDue(dataplane, proxies, System.nanoTime());
         });
         facts.start(membership, engine, probes);
         probes.onChecksChange(facts::setChecks);

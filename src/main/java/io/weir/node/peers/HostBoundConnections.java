@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.node.peers;
+
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+import io.weir.model.Plural;
+import io.weir.model.Protocol;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.model.TranslatedSource;
+import io.weir.stats.TrackedFlows;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Resets the TCP connections that a failover has left behind on the old master. Their NAT source address is this host's
+ * own, so no peer can take them over. The clients' FINs and RSTs now go to the new master. Without a reset, the targets
+ * would keep their sockets, and this node would count the connections until their idle timeout, which blocks a drain.
+ */
+final class HostBoundConnections {
+
+    private static final Logger LOG = LoggerFactory.getLogger(HostBoundConnections.class);
+
+    /** How long a VIP must be gone. The delay lets connections survive a restart of keepalived. */
+    static final Duration DELAY = Duration.ofSeconds(10);
+
+    /** Weir also forwards for a VIP that is on no interface. A younger connection shows that clients still get here. */
+    static final Duration MIN_AGE = Duration.ofSeconds(5);
+
+    /** For each address that has left this host, the time of that event or of the last postponed reset. */
+    private final Map<IpAddress, Long> waitingSinceNanos = new HashMap<>();
+
+    private final BooleanSupplier hasPeerInService;
+    private Optional<Set<IpAddress>> addresses = Optional.empty();
+
+    /** @param hasPeerInService whether a peer is ready to hold the VIPs; may block */
+    HostBoundConnections(BooleanSupplier hasPeerInService) {
+        this.hasPeerInService = hasPeerInService;
+    }
+
+    /** Updates this host's addresses. Any thread may call this. */
+    synchronized void updateAddresses(Set<IpAddress> current, long nowNanos) {
+        addresses.orElse(current).forEach(address -> waitingSinceNanos.put(address, nowNanos));
+        waitingSinceNanos.keySet().removeAll(current);
+        addresses = Optional.of(current);
+    }
+
+    /** Call this periodically. */
+    void resetIfDue(TrackedFlows flows, Stream<Proxy> proxies, long nowNanos) {
+        Set<IpAddress> due = dueAddresses(proxies, nowNanos);
+        if (due.isEmpty()) {
+            return;
+        }
+        Map<IpAddress, List<Flow>> byVip = findConnections(flows, due);
+        boolean mayHaveMoved = !byVip.isEmpty() && hasPeerInService.getAsBoolean();
+        for (IpAddress vip : due) {
+            List<Flow> connections = byVip.getOrDefault(vip, List.of());
+            boolean isInUse = connections.stream().anyMatch(flow -> flow.age().compareTo(MIN_AGE) < 0);
+            if (!connections.isEmpty() && (!mayHaveMoved || isInUse)) {
+                postpone(vip, nowNanos);
+            } else if (stopWaiting(vip) && !connections.isEmpty()) {
+                flows.end(connections);
+                LOG.warn(
+                        "reset {} to {}: the VIP has left this host, and the source address cannot follow; set :source-addresses",
+                        Plural.of(connections.size(), "connection"),
+                        vip);
+            }
+        }
+    }
+
+    private static Map<IpAddress, List<Flow>> findConnections(TrackedFlows flows, Set<IpAddress> vips) {
+        Map<IpAddress, List<Flow>> byVip = new HashMap<>();
+        flows.walk(tracked -> {
+            Flow flow = tracked.flow();
+            if (flow.protocol() == Protocol.TCP
+                    && flow.state() == Flow.State.ESTABLISHED
+                    && tracked.source().filter(TranslatedSource::staysWithHost).isPresent()
+                    && vips.contains(flow.vip().address())) {
+                byVip.computeIfAbsent(flow.vip().address(), _ -> new ArrayList<>())
+                        .add(flow);
+            }
+            return true;
+        });
+        return byVip;
+    }
+
+    private synchronized Set<IpAddress> dueAddresses(Stream<Proxy> proxies, long nowNanos) {
+        if (waitingSinceNanos.isEmpty()) {
+            return Set.of();
+        }
+        // With SNI routes, a silent client that connected before the failover gets its flow only after this timeout.
+        Duration delay = DELAY.plus(proxies.flatMap(proxy -> proxy.option(ProxyOption.HELLO_TIMEOUT).stream())
+                .max(Comparator.naturalOrder())
+                .orElse(Duration.ZERO));
+        return waitingSinceNanos.entrySet().stream()
+                .filter(entry -> nowNanos - entry.getValue() >= delay.toNanos())
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+    }
+
+    private synchronized void postpone(IpAddress vip, long nowNanos) {
+        waitingSinceNanos.replace(vip, nowNanos);
+    }
+
+    /** Returns false if the VIP has come back during the scan. */
+    private synchronized boolean stopWaiting(IpAddress vip) {
+        return waitingSinceNanos.remove(vip) != null;
+    }
+}
