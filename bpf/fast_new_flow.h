@@ -70,12 +70,10 @@ static __always_inline bool read_first_packet(hook_context *context, struct scra
 	return true;
 }
 
-/*
- * Like insert_first(), but applies the rate limits first. If the insertion then fails, because the bucket is full or
- * another CPU has changed it, the slow path takes a second token.
- */
+/* Like insert_first(), but applies the rate limits first. */
 static __always_inline enum first_insert insert_within_limits(struct scratch *scratch, const struct settings *settings)
 {
+	enum first_insert result;
 	__u32 inserts;
 
 	if (has_rate_limits(settings)) {
@@ -86,7 +84,11 @@ static __always_inline enum first_insert insert_within_limits(struct scratch *sc
 		if (scratch->reason)
 			return FIRST_RATE_LIMITED;
 	}
-	return insert_first(&scratch->entry, true, settings);
+	result = insert_first(&scratch->entry, true, settings);
+	/* The bucket is full, or another CPU has changed it. The slow path starts over, and takes the tokens again. */
+	if (unlikely(result == FIRST_REFUSED) && has_rate_limits(settings))
+		limit_refund_new(&scratch->entry);
+	return result;
 }
 
 /*

@@ -148,6 +148,27 @@ __noinline enum reason limit_check_new(struct flow_entry *entry, bool source_is_
 	return REASON_NONE;
 }
 
+/* Returns the tokens that limit_check_new() has taken, because that check will run again for the same packet. */
+__noinline int limit_refund_new(struct flow_entry *entry)
+{
+	const struct settings *settings = settings_find();
+	struct source_key key;
+	__u64 *full_at;
+	__u32 target;
+
+	if (!entry)
+		return 0;
+	key = source_key_of(entry);
+	full_at = bpf_map_lookup_elem(&source_limits, &key);
+	if (full_at && settings->flags & SETTINGS_LIMIT_SOURCES && !(settings->flags & SETTINGS_PROVEN_SOURCES))
+		__sync_fetch_and_add(full_at, -(__u64)settings->hz);
+	target = entry->flow.target;
+	full_at = bpf_map_lookup_elem(&target_limits, &target);
+	if (full_at && settings->flags & SETTINGS_LIMIT_TARGETS && !(settings->flags & SETTINGS_PROVEN_TARGETS))
+		__sync_fetch_and_add(full_at, -(__u64)settings->hz);
+	return 0;
+}
+
 /*
  * Decides whether a handshake may complete. Returns REASON_NONE if so, or else the limit that was hit.
  *

@@ -23,6 +23,7 @@ import io.weir.packet.Counters.Count;
 import io.weir.stats.Reason;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** Test cases for forged packets, and for packets that try to reach a target without using a listener. */
 final class GuardRows {
@@ -131,6 +132,8 @@ final class GuardRows {
                         })
                         .in(Family.V4)
                         .counting(Reason.PROTECTED, Reason.NOT_SERVICE),
+                takesOneTokenIfBucketIsFull(RateLimits::ofSources, Reason.SOURCE_LIMITED),
+                takesOneTokenIfBucketIsFull(RateLimits::ofTargets, Reason.TARGET_LIMITED),
                 Row.of("a limit that counts handshakes ignores forged SYNs and counts real handshakes", script -> {
                             Rate burstOfTwo = new Rate(1, 2, Rate.Count.HANDSHAKES);
                             script.configure(setup -> setup.withLimits(
@@ -157,6 +160,21 @@ final class GuardRows {
                                     .sent(script.forwarded(ack));
                         })
                         .counting(Reason.SOURCE_LIMITED));
+    }
+
+    private static Row takesOneTokenIfBucketIsFull(Function<Rate, RateLimits> limits, Reason reason) {
+        int burst = 40; // more connections than a hash bucket holds
+        return Row.of("a full hash bucket does not lower the limit that is counted as " + reason, script -> {
+                    script.configure(setup ->
+                            setup.withBuckets(1).withLimits(limits.apply(new Rate(1, burst, Rate.Count.ATTEMPTS))));
+                    for (int port = 5000; port < 5000 + burst; port++) {
+                        Packet syn = script.syn(CLIENT, VIP).withSource(CLIENT.address(script.family()), port);
+                        script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
+                        handshake(script, port);
+                    }
+                    script.fromClient(script.syn(CLIENT, VIP)).dropped(reason);
+                })
+                .counting(reason);
     }
 
     private static void protectTargets(PacketScript script) {

@@ -1,6 +1,7 @@
 package io.weir.packet.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.weir.dataplane.flows.KernelReplicaTable;
 import io.weir.linux.KernelException;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -119,7 +121,14 @@ class ModelTest {
                     applyPeerUpdate(path.replicas(), update);
                 }
             } else {
-                checkNextPacket(path, model, generator, xdp, random, context);
+                try {
+                    checkNextPacket(path, model, generator, xdp, random, context);
+                } catch (AssertionError mismatch) {
+                    // The counters name the reason for a drop, and the tables may show an earlier difference.
+                    Optional.ofNullable(catchThrowable(() -> compare(path, model, before, context)))
+                            .ifPresent(mismatch::addSuppressed);
+                    throw mismatch;
+                }
             }
             if (Seed.isGiven() || step % 50 == 49) {
                 compare(path, model, before, context + lastInput.get());
