@@ -110,7 +110,10 @@ final class Model {
 
     private void restoreFragmentPorts(ParsedPacket packet) throws Refusal {
         ModelState.Fragment fragment = state.fragments.get(fragmentKey(packet));
-        if (fragment == null || state.now - fragment.seen() > (long) FRAGMENT_TIMEOUT_SECONDS * Setup.HZ) {
+        // The data path marks an abandoned datagram with port 0, on which no proxy listens.
+        if (fragment == null
+                || fragment.destinationPort() == 0
+                || state.now - fragment.seen() > (long) FRAGMENT_TIMEOUT_SECONDS * Setup.HZ) {
             throw new Refusal(Reason.FRAGMENT_UNKNOWN);
         }
         packet.sourcePort = fragment.sourcePort();
