@@ -83,6 +83,25 @@ static __always_inline enum order_result resolve_closed_flow(const struct flow_o
 }
 
 /*
+ * Ends a closed local flow if the peer's newer connection has the same client and target, but another VIP. In NAT, the
+ * replies match both, and would get the closed flow's VIP after a failover.
+ */
+__noinline int end_closed_flow_of_other_vip(struct flow_order *order, struct flow_entry *entry)
+{
+	const struct flow *flow;
+	int id;
+
+	if (!order || !entry)
+		return 0;
+	id = flow_find(entry, DIRECTION_REPLY, CONFIRMED);
+	flow = id < 0 ? NULL : flow_at(id);
+	if (flow && !is_open(flow, flow_word(flow)) && elapsed(flow->created, entry->flow.seen) >= order->age &&
+	    !record_matches(entry, id, DIRECTION_FORWARD, CONFIRMED))
+		flow_change(id, flow_word(&entry->flow), ON_END, 0);
+	return 0;
+}
+
+/*
  * Picks the owner when both this node and a peer have the same flow. Normally, the node that saw the latest packet
  * wins. Timestamps are coarse, so this node also wins if it saw a packet in the last two seconds.
  *
@@ -197,8 +216,11 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	 * The local flow is ended only after the peer's replica has been inserted. That way, a packet always finds
 	 * either the local flow or the replica.
 	 */
-	if (!is_only_record_of_client(entry))
+	if (!is_only_record_of_client(entry)) {
 		result = resolve_ownership(order, entry, true);
+		if (result == ORDER_DONE)
+			end_closed_flow_of_other_vip(order, entry);
+	}
 	if (result == ORDER_DONE && !port_adopt(entry, settings))
 		result = ORDER_REFUSED;
 	if (result != ORDER_DONE)

@@ -4,10 +4,12 @@ package io.weir.packet;
 import static io.weir.packet.PeerFlows.PEER;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
+import static io.weir.packet.Role.OTHER_VIP;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.FIN;
+import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.TCP;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,6 +20,7 @@ import io.weir.testing.KernelTest;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
@@ -55,6 +58,29 @@ class ReconnectThroughPeerTest extends ReplicasFixture {
             Packet data = script.tcp(CLIENT, VIP, ACK);
             script.fromClient(data).promoting(TARGET).sent(script.forwarded(data));
             assertThat(localState(script)).isEqualTo(State.ESTABLISHED);
+        });
+    }
+
+    /** Replies in NAT do not contain the VIP, so they match both connections. */
+    @ParameterizedTest
+    @CsvSource({"V4, false", "V6, false", "V4, true", "V6, true"})
+    void in_nat_the_replies_of_a_new_connection_to_another_vip_come_from_that_vip(Family family, boolean clientResets) {
+        run(family, script -> {
+            script.handshake();
+            if (clientResets) {
+                script.sendRequest(script.tcp(CLIENT, VIP, RST));
+            } else {
+                close(script);
+            }
+            script.advanceTime(1);
+
+            report(script, flow(script, CLIENT, OTHER_VIP, TARGET), Duration.ZERO);
+
+            Packet greeting = script.tcp(TARGET, CLIENT, ACK);
+            assertThat(script.path()
+                            .process(Hook.XDP, Side.SERVERS, greeting.frame(), 0)
+                            .frame())
+                    .isEqualTo(script.returned(greeting, OTHER_VIP, CLIENT).frame());
         });
     }
 
@@ -109,6 +135,8 @@ class ReconnectThroughPeerTest extends ReplicasFixture {
             report(script, flow(script, CLIENT, VIP, TARGET), Duration.ofSeconds(2));
             assertThat(localState(script)).isEqualTo(State.CLOSING);
             report(script, flow(script, CLIENT, VIP, OTHER_TARGET), Duration.ofSeconds(4));
+            assertThat(localState(script)).isEqualTo(State.CLOSING);
+            report(script, flow(script, CLIENT, OTHER_VIP, TARGET), Duration.ofSeconds(4));
             assertThat(localState(script)).isEqualTo(State.CLOSING);
 
             script.sendRequest(script.tcp(CLIENT, VIP, ACK));

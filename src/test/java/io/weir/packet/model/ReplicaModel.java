@@ -79,6 +79,13 @@ final class ReplicaModel {
         } else if (local != null && hasClientReconnected(local, flow)) {
             state.end(local);
         }
+        Flow ofOtherVip = state.table.findReply(flow.replyKey(), Flow.CONFIRMED, state.now);
+        if (ofOtherVip != null
+                && !ofOtherVip.key.equals(flow.key)
+                && !ofOtherVip.isOpen()
+                && flow.created >= ofOtherVip.created) {
+            state.end(ofOtherVip); // its VIP must not appear in the replies of the peer's connection
+        }
         state.put(flow);
         return true;
     }
