@@ -52,18 +52,18 @@ class HostBoundFailoverTest {
         listener.setSoTimeout(TIMEOUT_MS);
         Socket stayingClient = connect(STAYING_VIP, 80);
         Socket stayingServer = accept(listener);
-        connect(MOVING_VIP, 80);
+        Socket idleClient = connect(MOVING_VIP, 80);
         Socket idleServer = accept(listener);
         // This client sends no ClientHello, so the master connects to the server only after the failover.
-        connect(MOVING_VIP, 443);
+        Socket lateClient = connect(MOVING_VIP, 443);
 
         master.ip("address delete " + MOVING_VIP + "/32 dev eth0");
         backup.address("eth0", MOVING_VIP + "/32");
         client.ip("neighbour flush all");
         Socket lateServer = accept(listener);
 
-        for (Socket serverEnd : List.of(idleServer, lateServer)) {
-            assertThatThrownBy(() -> serverEnd.getInputStream().read()).hasMessage("Connection reset");
+        for (Socket socket : List.of(idleServer, lateServer, idleClient, lateClient)) {
+            assertThatThrownBy(() -> socket.getInputStream().read()).hasMessage("Connection reset");
         }
         LabAdminClient api = new LabAdminClient(master);
         Await.until(
