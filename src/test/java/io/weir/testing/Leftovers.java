@@ -51,7 +51,8 @@ public final class Leftovers {
                 .toList());
         children(BPF_FS).stream()
                 .filter(pins -> matchesName(name(pins), name))
-                .flatMap(pins -> Stream.concat(Stream.of(pins), children(pins).stream())) // a lab has one for each node
+                // In a lab, each node's pin path is a subdirectory.
+                .flatMap(pins -> Stream.concat(Stream.of(pins), children(pins).stream()))
                 .forEach(Leftovers::removeRuntimeFiles);
         for (Path directory : List.of(BPF_FS, TEMP_DIR)) {
             children(directory).stream()
