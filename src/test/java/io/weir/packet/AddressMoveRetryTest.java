@@ -58,6 +58,17 @@ class AddressMoveRetryTest extends PacketNamespaceTest {
     }
 
     @Test
+    void a_sticky_client_keeps_a_silent_target_if_a_failback_follows_the_move() {
+        run(Family.V4, script -> {
+            sendFirstSyn(script, STICKY);
+            script.advanceTime(25);
+            reportMove(script, -30, -15);
+            reportMove(script, -5, 55);
+            script.sendRequest(syn(script));
+        });
+    }
+
+    @Test
     void a_sticky_client_still_leaves_a_target_that_refuses_the_syn() {
         run(Family.V4, script -> {
             sendFirstSyn(script, STICKY);

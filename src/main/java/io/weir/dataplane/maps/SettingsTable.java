@@ -38,6 +38,12 @@ public final class SettingsTable implements AutoCloseable {
     /** How much earlier than its report an address move is assumed to begin, because a busy node notices it late. */
     private static final Duration ADDRESS_MOVE_LEAD = Duration.ofSeconds(3);
 
+    /**
+     * Address moves that are this close count as one, because the data path knows only the latest move. A client may
+     * still retransmit a SYN from the earlier one: Linux tries for about two minutes.
+     */
+    private static final Duration ADDRESS_MOVE_GAP = Duration.ofMinutes(2);
+
     private static final LimitFields SOURCE_LIMIT = new LimitFields(
             Settings.SOURCE_RATE,
             Settings.SOURCE_BURST,
@@ -114,12 +120,13 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Sets when an address hook finishes moving addresses to or from this node. If no move is in progress, one begins.
+     * Sets when an address hook finishes moving addresses to or from this node. Begins a new move, or extends a recent one.
      *
      * @param now the time of {@link System#nanoTime}, which is the data path's CLOCK_MONOTONIC
      */
     public void writeAddressMoveEnd(Duration now, Duration remaining) {
-        if (read(Settings.ADDRESS_MOVE_END) < now.toSeconds()) {
+        long previousEnd = read(Settings.ADDRESS_MOVE_END);
+        if (previousEnd == 0 || previousEnd < now.minus(ADDRESS_MOVE_GAP).toSeconds()) {
             write(
                     Settings.ADDRESS_MOVE_START,
                     Math.max(0, now.minus(ADDRESS_MOVE_LEAD).toSeconds()));
