@@ -3,7 +3,6 @@ package io.weir.node.peers;
 
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
-import io.weir.model.Plural;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
@@ -13,11 +12,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -37,6 +39,9 @@ final class HostBoundConnections {
 
     /** Weir also forwards for a VIP that is on no interface. A younger connection shows that clients still get here. */
     static final Duration MIN_AGE = Duration.ofSeconds(5);
+
+    /** Connections are reset in batches, because a list of a million could exhaust the heap. */
+    static final int BATCH_SIZE = 1024;
 
     /** For each address that has left this host, the time of that event or of the last postponed reset. */
     private final Map<IpAddress, Long> waitingSinceNanos = new HashMap<>();
@@ -62,37 +67,55 @@ final class HostBoundConnections {
         if (due.isEmpty()) {
             return;
         }
-        Map<IpAddress, List<Flow>> byVip = findConnections(flows, due);
-        boolean mayHaveMoved = !byVip.isEmpty() && hasPeerInService.getAsBoolean();
+        Map<IpAddress, Duration> youngestAges = new HashMap<>();
+        forEachConnection(
+                flows,
+                due,
+                flow -> youngestAges.merge(
+                        flow.vip().address(), flow.age(), BinaryOperator.minBy(Duration::compareTo)));
+        boolean mayHaveMoved = !youngestAges.isEmpty() && hasPeerInService.getAsBoolean();
+        Set<IpAddress> moved = new HashSet<>();
         for (IpAddress vip : due) {
-            List<Flow> connections = byVip.getOrDefault(vip, List.of());
-            boolean isInUse = connections.stream().anyMatch(flow -> flow.age().compareTo(MIN_AGE) < 0);
-            if (!connections.isEmpty() && (!mayHaveMoved || isInUse)) {
+            boolean hasConnections = youngestAges.containsKey(vip);
+            boolean isInUse = youngestAges.getOrDefault(vip, MIN_AGE).compareTo(MIN_AGE) < 0;
+            if (hasConnections && (!mayHaveMoved || isInUse)) {
                 postpone(vip, nowNanos);
-            } else if (stopWaiting(vip) && !connections.isEmpty()) {
-                flows.end(connections);
-                LOG.warn(
-                        "reset {} to {}: the VIP has left this host, and the source address cannot follow; set :source-addresses",
-                        Plural.of(connections.size(), "connection"),
-                        vip);
+            } else if (stopWaiting(vip) && hasConnections) {
+                moved.add(vip);
             }
+        }
+        if (!moved.isEmpty()) {
+            reset(flows, moved);
         }
     }
 
-    private static Map<IpAddress, List<Flow>> findConnections(TrackedFlows flows, Set<IpAddress> vips) {
-        Map<IpAddress, List<Flow>> byVip = new HashMap<>();
+    private static void reset(TrackedFlows flows, Set<IpAddress> vips) {
+        LOG.warn(
+                "resetting the full NAT connections to {}: the VIP has left this host, and their source address cannot"
+                        + " follow; set :source-addresses",
+                vips.stream().sorted().map(IpAddress::toString).collect(Collectors.joining(", ")));
+        List<Flow> batch = new ArrayList<>();
+        forEachConnection(flows, vips, flow -> {
+            batch.add(flow);
+            if (batch.size() == BATCH_SIZE) {
+                flows.end(batch);
+                batch.clear();
+            }
+        });
+        flows.end(batch);
+    }
+
+    private static void forEachConnection(TrackedFlows flows, Set<IpAddress> vips, Consumer<Flow> visitor) {
         flows.walk(tracked -> {
             Flow flow = tracked.flow();
             if (flow.protocol() == Protocol.TCP
                     && flow.state() == Flow.State.ESTABLISHED
                     && tracked.source().filter(TranslatedSource::staysWithHost).isPresent()
                     && vips.contains(flow.vip().address())) {
-                byVip.computeIfAbsent(flow.vip().address(), _ -> new ArrayList<>())
-                        .add(flow);
+                visitor.accept(flow);
             }
             return true;
         });
-        return byVip;
     }
 
     private synchronized Set<IpAddress> dueAddresses(Stream<Proxy> proxies, long nowNanos) {

@@ -54,7 +54,17 @@ class HostBoundConnectionsTest {
     }
 
     @Test
-    void the_table_is_scanned_only_once() {
+    void more_connections_than_fit_into_a_batch_are_each_reset_once() {
+        List<Flow> all = new ArrayList<>(List.of(hostBound));
+        for (int i = 0; i < 2 * HostBoundConnections.BATCH_SIZE; i++) {
+            all.add(table.add(VIP, Protocol.TCP, true, DELAY));
+        }
+        assertThat(resetAt(DELAY)).isEqualTo(all);
+    }
+
+    @Test
+    void a_failover_without_such_connections_costs_one_scan_of_the_table() {
+        table.flows.clear();
         resetAt(DELAY);
         resetAt(DELAY.multipliedBy(5));
         assertThat(table.scans).isOne();
