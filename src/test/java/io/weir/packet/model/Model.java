@@ -179,11 +179,10 @@ final class Model {
     private boolean updateFlow(Hook hook, Side side, ParsedPacket packet, FlowMatch match) {
         Flow flow = match.flow();
         boolean isPlain = (packet.tcpFlags & CONTROL_FLAGS) == 0;
+        if (match.isReply() && replyBelongsToNewFlow(packet, flow)) {
+            return false;
+        }
         if (flow.state == State.CLOSING && match.isReply()) {
-            boolean isDone = (flow.flags & Flow.OVER) != 0 || (packet.tcpFlags & (SYN | RST)) != 0;
-            if (isDone && state.table.findReply(packet.key(), Flow.HALF_OPEN, state.now) != null) {
-                return false;
-            }
             if (isPlain
                     && (flow.flags & Flow.OVER) == 0
                     && acksFin(packet, flow)
@@ -196,6 +195,14 @@ final class Model {
             flow.lastSeen = state.now;
         }
         return true;
+    }
+
+    /** Whether a reply belongs to the handshake of a client that has reconnected after this flow closed or was reset. */
+    private boolean replyBelongsToNewFlow(ParsedPacket packet, Flow flow) {
+        boolean reconnectedAfterReset = (flow.flags & Flow.RESET) != 0 && (flow.flags & Flow.CONTESTED) != 0;
+        return (flow.state == State.CLOSING || reconnectedAfterReset)
+                && ((flow.flags & Flow.OVER) != 0 || (packet.tcpFlags & (SYN | RST)) != 0)
+                && state.table.findReply(packet.key(), Flow.HALF_OPEN, state.now) != null;
     }
 
     /** Updates a flow for a SYN, FIN or RST. Returns false if the packet is a SYN that needs a new flow. */

@@ -12,6 +12,8 @@ import io.weir.packet.Side;
 import io.weir.packet.Slice;
 import io.weir.policy.FlowHash;
 import io.weir.stats.Reason;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -19,6 +21,9 @@ import java.util.stream.Stream;
 
 /** Models how the data path chooses the listener, the source route and the target of a new flow. */
 final class SelectionModel {
+
+    /** How many more Maglev slots the data path tries if the selected target is unusable. */
+    private static final int OTHER_SLOTS = 128;
 
     private final Setup setup;
 
@@ -78,12 +83,24 @@ final class SelectionModel {
     Result choose(Listener listener, ParsedPacket packet) {
         List<Integer> candidates = candidates(listener, packet);
         if (!candidates.isEmpty()) {
-            return new Result(Reason.NONE, candidates.getFirst());
+            // A target on the client's own host would reply to itself, and so bypass Weir.
+            return Stream.concat(candidates.stream(), listedTargets(listener, packet).stream())
+                    .filter(target -> !role(target).address(packet.family).equals(packet.source))
+                    .findFirst()
+                    .map(target -> new Result(Reason.NONE, target))
+                    .orElse(new Result(Reason.OWN_CLIENT, 0));
         }
         Family otherFamily = packet.family == Family.V4 ? Family.V6 : Family.V4;
         boolean otherFamilyHasTargets =
                 !slots(group(listener, packet), otherFamily).isEmpty();
         return new Result(otherFamilyHasTargets ? Reason.NO_TARGET_OF_FAMILY : Reason.NO_TARGET, 0);
+    }
+
+    /** Returns the group's active targets, in the order in which they are tried if no Maglev slot is usable. */
+    private List<Integer> listedTargets(Listener listener, ParsedPacket packet) {
+        List<Integer> targets = new ArrayList<>(new Slice(group(listener, packet), packet.family).members(setup, true));
+        Collections.rotate(targets, -(OTHER_SLOTS + 1));
+        return targets;
     }
 
     /**
