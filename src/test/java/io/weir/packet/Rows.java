@@ -40,6 +40,7 @@ final class Rows {
                         RecordRows.all(),
                         HelloRows.all(),
                         SniHandshakeRows.all(),
+                        SniRefusalRows.all(),
                         HelloEdgeCaseRows.all(),
                         HelloTimeoutRows.all(),
                         SniTcpOptionRows.all(),
