@@ -182,13 +182,13 @@ final class Model {
         if (match.isReply() && replyBelongsToNewFlow(packet, flow)) {
             return false;
         }
-        if (flow.state == State.CLOSING && match.isReply()) {
-            if (isPlain
-                    && (flow.flags & Flow.OVER) == 0
-                    && acksFin(packet, flow)
-                    && output.isFromTarget(hook, side, packet)) {
-                flow.flags |= Flow.OVER;
-            }
+        if (flow.state == State.CLOSING
+                && match.isReply()
+                && isPlain
+                && (flow.flags & Flow.OVER) == 0
+                && acksFin(packet, flow)
+                && output.isFromTarget(hook, side, packet)) {
+            flow.flags |= Flow.OVER;
         }
         if (isPlain && state.now - flow.lastSeen >= Setup.HZ) {
             flow.undoReset();

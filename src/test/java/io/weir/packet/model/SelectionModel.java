@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 /** Models how the data path chooses the listener, the source route and the target of a new flow. */
 final class SelectionModel {
 
-    /** How many more Maglev slots the data path tries if the selected target is unusable. */
+    /** How many more Maglev slots the data path tries if a target is unusable; see assign_target.h. */
     private static final int OTHER_SLOTS = 128;
 
     private final Setup setup;
