@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BinaryOperator;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -40,11 +39,20 @@ final class HostBoundConnections {
     /** Weir also forwards for a VIP that is on no interface. A younger connection shows that clients still get here. */
     static final Duration MIN_AGE = Duration.ofSeconds(5);
 
+    /** No failover takes this long, even in a cloud. If clients still get here afterwards, the VIP is routed here. */
+    static final Duration MAX_FAILOVER = Duration.ofMinutes(2);
+
     /** Connections are reset in batches, because a list of a million could exhaust the heap. */
     static final int BATCH_SIZE = 1024;
 
-    /** For each address that has left this host, the time of that event or of the last postponed reset. */
-    private final Map<IpAddress, Long> waitingSinceNanos = new HashMap<>();
+    /**
+     * @param lostNanos when the address left this host
+     * @param sinceNanos when the current delay began: at the loss, or when the reset was last postponed
+     */
+    private record Wait(long lostNanos, long sinceNanos) {}
+
+    /** Has an entry for each address that has left this host, and whose connections may need a reset. */
+    private final Map<IpAddress, Wait> waits = new HashMap<>();
 
     private final BooleanSupplier hasPeerInService;
     private Optional<Set<IpAddress>> addresses = Optional.empty();
@@ -56,8 +64,8 @@ final class HostBoundConnections {
 
     /** Updates this host's addresses. Any thread may call this. */
     synchronized void updateAddresses(Set<IpAddress> current, long nowNanos) {
-        addresses.orElse(current).forEach(address -> waitingSinceNanos.put(address, nowNanos));
-        waitingSinceNanos.keySet().removeAll(current);
+        addresses.orElse(current).forEach(address -> waits.put(address, new Wait(nowNanos, nowNanos)));
+        waits.keySet().removeAll(current);
         addresses = Optional.of(current);
     }
 
@@ -67,20 +75,27 @@ final class HostBoundConnections {
         if (due.isEmpty()) {
             return;
         }
-        Map<IpAddress, Duration> youngestAges = new HashMap<>();
-        forEachConnection(
-                flows,
-                due,
-                flow -> youngestAges.merge(
-                        flow.vip().address(), flow.age(), BinaryOperator.minBy(Duration::compareTo)));
-        boolean mayHaveMoved = !youngestAges.isEmpty() && hasPeerInService.getAsBoolean();
+        Set<IpAddress> withConnections = new HashSet<>();
+        Set<IpAddress> inUse = new HashSet<>();
+        forEachFlow(flows, due, flow -> {
+            if (isOpenTcp(flow)) {
+                withConnections.add(flow.vip().address());
+            }
+            // Closed connections count too, because a scan rarely finds a short connection open.
+            if (flow.age().compareTo(MIN_AGE) < 0) {
+                inUse.add(flow.vip().address());
+            }
+        });
+        boolean mayHaveMoved = !withConnections.isEmpty() && hasPeerInService.getAsBoolean();
         Set<IpAddress> moved = new HashSet<>();
         for (IpAddress vip : due) {
-            boolean hasConnections = youngestAges.containsKey(vip);
-            boolean isInUse = youngestAges.getOrDefault(vip, MIN_AGE).compareTo(MIN_AGE) < 0;
-            if (hasConnections && (!mayHaveMoved || isInUse)) {
+            if (inUse.contains(vip)) {
+                postponeUnlessRouted(vip, nowNanos);
+            } else if (!withConnections.contains(vip)) {
+                stopWaiting(vip);
+            } else if (!mayHaveMoved) {
                 postpone(vip, nowNanos);
-            } else if (stopWaiting(vip) && hasConnections) {
+            } else if (stopWaiting(vip)) {
                 moved.add(vip);
             }
         }
@@ -95,8 +110,10 @@ final class HostBoundConnections {
                         + " follow; set :source-addresses",
                 vips.stream().sorted().map(IpAddress::toString).collect(Collectors.joining(", ")));
         List<Flow> batch = new ArrayList<>();
-        forEachConnection(flows, vips, flow -> {
-            batch.add(flow);
+        forEachFlow(flows, vips, flow -> {
+            if (isOpenTcp(flow)) {
+                batch.add(flow);
+            }
             if (batch.size() == BATCH_SIZE) {
                 flows.end(batch);
                 batch.clear();
@@ -105,12 +122,15 @@ final class HostBoundConnections {
         flows.end(batch);
     }
 
-    private static void forEachConnection(TrackedFlows flows, Set<IpAddress> vips, Consumer<Flow> visitor) {
+    private static boolean isOpenTcp(Flow flow) {
+        return flow.protocol() == Protocol.TCP && flow.state() == Flow.State.ESTABLISHED;
+    }
+
+    /** Visits the flows to these VIPs that have this host's own source address. No peer can have opened such a flow. */
+    private static void forEachFlow(TrackedFlows flows, Set<IpAddress> vips, Consumer<Flow> visitor) {
         flows.walk(tracked -> {
             Flow flow = tracked.flow();
-            if (flow.protocol() == Protocol.TCP
-                    && flow.state() == Flow.State.ESTABLISHED
-                    && tracked.source().filter(TranslatedSource::staysWithHost).isPresent()
+            if (tracked.source().filter(TranslatedSource::staysWithHost).isPresent()
                     && vips.contains(flow.vip().address())) {
                 visitor.accept(flow);
             }
@@ -119,25 +139,34 @@ final class HostBoundConnections {
     }
 
     private synchronized Set<IpAddress> dueAddresses(Stream<Proxy> proxies, long nowNanos) {
-        if (waitingSinceNanos.isEmpty()) {
+        if (waits.isEmpty()) {
             return Set.of();
         }
         // With SNI routes, a silent client that connected before the failover gets its flow only after this timeout.
         Duration delay = DELAY.plus(proxies.flatMap(proxy -> proxy.option(ProxyOption.HELLO_TIMEOUT).stream())
                 .max(Comparator.naturalOrder())
                 .orElse(Duration.ZERO));
-        return waitingSinceNanos.entrySet().stream()
-                .filter(entry -> nowNanos - entry.getValue() >= delay.toNanos())
+        return waits.entrySet().stream()
+                .filter(entry -> nowNanos - entry.getValue().sinceNanos() >= delay.toNanos())
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
     }
 
     private synchronized void postpone(IpAddress vip, long nowNanos) {
-        waitingSinceNanos.replace(vip, nowNanos);
+        waits.computeIfPresent(vip, (_, wait) -> new Wait(wait.lostNanos(), nowNanos));
+    }
+
+    /** Stops waiting for a VIP that is routed to this host. Otherwise any pause of its clients would cause a reset. */
+    private synchronized void postponeUnlessRouted(IpAddress vip, long nowNanos) {
+        if (waits.get(vip) instanceof Wait wait && nowNanos - wait.lostNanos() >= MAX_FAILOVER.toNanos()) {
+            waits.remove(vip);
+        } else {
+            postpone(vip, nowNanos);
+        }
     }
 
     /** Returns false if the VIP has come back during the scan. */
     private synchronized boolean stopWaiting(IpAddress vip) {
-        return waitingSinceNanos.remove(vip) != null;
+        return waits.remove(vip) != null;
     }
 }

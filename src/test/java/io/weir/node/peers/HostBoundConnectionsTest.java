@@ -2,6 +2,7 @@
 package io.weir.node.peers;
 
 import static io.weir.node.peers.HostBoundConnections.DELAY;
+import static io.weir.node.peers.HostBoundConnections.MAX_FAILOVER;
 import static io.weir.node.peers.HostBoundConnections.MIN_AGE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -93,6 +94,38 @@ class HostBoundConnectionsTest {
     }
 
     @Test
+    void the_reset_waits_while_short_connections_still_arrive() {
+        table.add(VIP, Protocol.TCP, Flow.State.CLOSING, true, MIN_AGE.minusMillis(1));
+        assertThat(resetAt(DELAY)).isEmpty();
+        table.flows.removeLast();
+        table.add(VIP, Protocol.TCP, Flow.State.CLOSING, true, MIN_AGE);
+        assertThat(resetAt(DELAY.multipliedBy(2))).containsExactly(hostBound);
+    }
+
+    @Test
+    void the_reset_waits_while_new_udp_flows_still_arrive() {
+        table.add(VIP, Protocol.UDP, true, Duration.ZERO);
+        assertThat(resetAt(DELAY)).isEmpty();
+    }
+
+    @Test
+    void a_vip_that_still_gets_clients_long_after_it_left_keeps_its_connections_when_the_clients_pause() {
+        table.add(VIP, Protocol.TCP, true, Duration.ZERO);
+        resetAt(DELAY);
+        resetAt(MAX_FAILOVER);
+        table.flows.removeLast();
+        assertThat(resetAt(MAX_FAILOVER.multipliedBy(2))).isEmpty();
+
+        connections.updateAddresses(
+                Set.of(OWN_ADDRESS, VIP), MAX_FAILOVER.multipliedBy(3).toNanos());
+        connections.updateAddresses(
+                Set.of(OWN_ADDRESS), MAX_FAILOVER.multipliedBy(3).toNanos());
+        assertThat(resetAt(MAX_FAILOVER.multipliedBy(4)))
+                .as("after a later failover")
+                .containsExactly(hostBound);
+    }
+
+    @Test
     void the_reset_waits_for_the_clients_that_have_sent_no_client_hello() {
         proxies = ConfigFile.parse("""
                         {:proxies [{:name "web" :listen {:address "198.51.100.80" :port 443} :hello-timeout-ms 60000
@@ -113,12 +146,16 @@ class HostBoundConnectionsTest {
         int scans;
 
         Flow add(IpAddress vip, Protocol protocol, boolean staysWithHost, Duration age) {
+            return add(vip, protocol, Flow.State.ESTABLISHED, staysWithHost, age);
+        }
+
+        Flow add(IpAddress vip, Protocol protocol, Flow.State state, boolean staysWithHost, Duration age) {
             Flow flow = new Flow(
                     new Flow.Peer(IpAddress.parse("203.0.113.1"), 40_000 + flows.size()),
                     new Flow.Peer(vip, 443),
                     new Flow.Peer(IpAddress.parse("192.0.2.21"), 443),
                     protocol,
-                    Flow.State.ESTABLISHED,
+                    state,
                     Duration.ZERO,
                     age,
                     Optional.empty());
