@@ -45,6 +45,8 @@ final class Flow {
     boolean unproven;
     /** Whether the client also has a direct connection to the target, bypassing Weir, from the same port. */
     boolean hasDirectConnection;
+    /** Whether this ended flow has a successor. The record keeps its slot, but no longer belongs to a client port. */
+    boolean isHidden;
 
     long lastSeen;
     long created;

@@ -202,14 +202,17 @@ final class ModelState {
         if (others.stream().anyMatch(other -> other.isIn(Flow.CONFIRMED) && other.key.equals(flow.key))) {
             return Confirmation.DUPLICATE;
         }
-        long unevictable =
-                others.stream().filter(other -> !other.isIn(Flow.HALF_OPEN)).count();
+        long unevictable = others.stream()
+                .filter(other -> !other.isIn(Flow.HALF_OPEN) && !other.isHidden)
+                .count();
         if (isUdp && !isReplica && unevictable >= MAX_UDP_FLOWS_PER_PORT) {
             return Confirmation.FULL;
         }
         for (Flow other : others) {
             if (other.key.equals(flow.key) && (isReplica ? other.isIn(Flow.HALF_OPEN) : other.isIn(Flow.REPLICATED))) {
                 remove(other);
+            } else if (other.key.equals(flow.key) && other.state == State.REPLACED) {
+                other.isHidden = true;
             } else if (other.isIn(Flow.CONFIRMED) && other.replyKey().equals(flow.replyKey())) {
                 end(other);
             }
