@@ -322,6 +322,9 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 
 	if (!scratch)
 		return STEP_DEFER;
+	/* The next target may need a SYN challenge. TC would then find the old flow gone, and take the SYN for a new one. */
+	if (!hook_answers_refusals() && is_syn(&scratch->packet) && mode_translates_source(&scratch->entry.flow))
+		return STEP_DEFER;
 	scratch->shadow = scratch->entry;
 	if (assign_other_target(scratch)) {
 		/* Compute these after the search, or the verifier checks its loop for each combination of them. */
@@ -354,6 +357,15 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 	return STEP_TRACK_UNCONFIRMED_REQUEST;
 }
 
+/* Takes back what a new flow has cost its client and its target, so that TC does not charge the same SYN again. */
+__noinline int refund_opening(struct scratch *scratch)
+{
+	if (!scratch)
+		return 0;
+	pool_undo(&scratch->packet, &scratch->service, &scratch->choice, scratch->entry.flow.target, settings_find());
+	return limit_refund_new(&scratch->entry);
+}
+
 /* Inserts a flow that needs a NAT source port. The port is reserved first, so that no two flows get the same one. */
 __noinline enum step take_port(hook_context *context, struct scratch *scratch)
 {
@@ -364,6 +376,8 @@ __noinline enum step take_port(hook_context *context, struct scratch *scratch)
 	if (!scratch)
 		return STEP_DEFER;
 	position = mode_reserve_source(context, scratch, settings);
+	if (position == NEEDS_PROOF && !hook_answers_refusals())
+		refund_opening(scratch);
 	if (position < 0)
 		return refuse(scratch, position == NEEDS_PROOF ? REASON_SYN_CHALLENGED : REASON_NO_SOURCE_PORT);
 	result = half_open_insert(&scratch->entry);

@@ -43,6 +43,9 @@ static __always_inline bool must_defer_to_tc(const struct packet *packet, const 
 /* Whether balance() can send a PROXY header at this hook. False in XDP, where only fast_proxy_header.h sends it. */
 static __always_inline bool hook_sends_headers(void);
 
+/* Whether this hook can answer a refused packet. If not, the packet goes on to TC, which processes it from the start. */
+static __always_inline bool hook_answers_refusals(void);
+
 /*
  * Updates the TCP or UDP checksum for changed addresses and header fields. Returns false if the packet must be dropped.
  */

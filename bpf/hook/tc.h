@@ -44,6 +44,11 @@ static __always_inline bool hook_sends_headers(void)
 	return true;
 }
 
+static __always_inline bool hook_answers_refusals(void)
+{
+	return true;
+}
+
 static __always_inline void hook_update_checksum(hook_context *context, __u32 delta)
 {
 	bpf_csum_update(context, delta);

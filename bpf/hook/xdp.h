@@ -52,6 +52,11 @@ static __always_inline bool hook_sends_headers(void)
 	return false;
 }
 
+static __always_inline bool hook_answers_refusals(void)
+{
+	return false;
+}
+
 static __always_inline enum step hook_guard_probe(hook_context *context, struct scratch *scratch)
 {
 	(void)context;

@@ -151,6 +151,19 @@ __noinline int pool_commit(struct packet *packet, struct service *service, struc
 	return 0;
 }
 
+/* Reverses pool_commit() for a TCP flow, because that function will run again for the same packet. */
+static __always_inline void pool_undo(const struct packet *packet, const struct service *service,
+				      const struct choice *choice, __u32 target, const struct settings *settings)
+{
+	/* With session persistence, the second run finds the client's first choice, and does not advance the counter. */
+	__u64 *turn = choice->has_turn && !choice->client ? round_robin_counter(packet, service, choice) : NULL;
+
+	if (turn)
+		__sync_fetch_and_add(turn, -1);
+	if (service->flags & SERVICE_LEAST || settings->flags & SETTINGS_LIMIT_CONNECTIONS)
+		load_end_pending(target);
+}
+
 /* The first step of select_target(): applies the access lists, and stores the client's Maglev slot in *choice. */
 static __always_inline enum reason admit_and_select_slot(const struct packet *packet, const struct service *service,
 							 const struct settings *settings, struct choice *choice)

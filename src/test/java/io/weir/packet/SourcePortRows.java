@@ -90,6 +90,16 @@ final class SourcePortRows {
                                     real.fromPort(7).completeHandshake().exchangeData();
                                 })
                         .counting(Reason.SYN_CHALLENGED, Reason.CONNECTION_UNKNOWN),
+                Row.of("a challenged SYN counts once toward the client's rate limit", script -> {
+                            SnatConnection forged = withPorts(script, 1);
+                            script.configure(setup -> setup.withLimits(RateLimitRows.perSourceLimit(1, 2)));
+                            forged.sendSyn();
+                            forged.withClient(FAR_CLIENT)
+                                    .passChallenge()
+                                    .connect()
+                                    .exchangeData();
+                        })
+                        .counting(Reason.SYN_CHALLENGED),
                 Row.of("a listener without an address also accepts the answer to a SYN challenge", script -> {
                             script.configure(setup -> setup.withListeners(List.of(new Listener(
                                     Optional.empty(),
