@@ -86,7 +86,7 @@ final class BpfObjectCache {
      * Returns the indices of the array elements that tests can change. Only these elements are cleared, because zeroing
      * a whole large array takes longer than most tests.
      */
-    private static IntStream usedIndices(BpfMap array) {
+    static IntStream usedIndices(BpfMap array) {
         return switch (array.name()) {
             case MapShape.TARGETS, MapShape.TARGET_COUNTERS, MapShape.TARGET_LIMITS -> IntStream.range(0, MAX_TARGETS);
             case MapShape.TURNS -> // see round_robin_counter in bpf/select/pool.h

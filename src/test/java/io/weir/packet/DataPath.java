@@ -41,9 +41,9 @@ public final class DataPath implements AutoCloseable {
     private final DataPathTables tables;
     private final CounterReader counters;
     private final FlowCommands replicaCommands;
-    private final KernelReplicaTable replicas;
     private final ProgramRunner runner;
     private int connectionLimit;
+    private KernelReplicaTable replicas;
     private SniTables hellos;
     private boolean poisoned;
     private Modes modes = Modes.NONE;
@@ -60,11 +60,6 @@ public final class DataPath implements AutoCloseable {
         this.tables = new DataPathTables(objects);
         this.counters = new CounterReader(objects, tables);
         this.replicaCommands = new FlowCommands(objects);
-        this.replicas = ReplicaTables.of(
-                objects,
-                replicaCommands,
-                Setup.HZ,
-                () -> Map.of(Setup.PROXY, Setup.PROXY_NAME, Setup.OTHER_PROXY, Setup.OTHER_PROXY_NAME));
         this.runner = new ProgramRunner(objects, namespace);
         setConnectionLimit(connectionLimit);
     }
@@ -196,6 +191,14 @@ public final class DataPath implements AutoCloseable {
     /** Returns the table of replicated flows. Using it can change counters, so the cached counters are discarded. */
     public KernelReplicaTable replicas() {
         cachedCounters = null;
+        // Created late, so that the table knows the source addresses that the first configuration has numbered.
+        if (replicas == null) {
+            replicas = ReplicaTables.of(
+                    objects,
+                    replicaCommands,
+                    Setup.HZ,
+                    () -> Map.of(Setup.PROXY, Setup.PROXY_NAME, Setup.OTHER_PROXY, Setup.OTHER_PROXY_NAME));
+        }
         return replicas;
     }
 
@@ -309,7 +312,7 @@ public final class DataPath implements AutoCloseable {
         return counters.activeFlows(proxy, target);
     }
 
-    private void fillScratch() {
+    void fillScratch() {
         fill(objects.map(MapShape.SCRATCH));
         if (hellos != null) {
             fill(objects.map(MapShape.HELLO_SCRATCH));

@@ -306,7 +306,7 @@ public final class DataPathTables implements AutoCloseable {
         }
     }
 
-    private void forEachRecord(Consumer<StoredRecord> consumer) {
+    void forEachRecord(Consumer<StoredRecord> consumer) {
         forEachBucket((index, bucket) -> forEachInBucket(index, bucket, consumer));
     }
 

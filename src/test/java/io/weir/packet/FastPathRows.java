@@ -363,15 +363,24 @@ final class FastPathRows {
         return writesScratchField(script, REWRITE, packets);
     }
 
+    /** Whether the slow path has rewritten the last packet. Needs {@link DataPath#setPoisoned}. */
+    static boolean hasUsedSlowPath(DataPath path) {
+        return hasLostPoison(path, REWRITE);
+    }
+
+    private static boolean hasLostPoison(DataPath path, Field field) {
+        BpfMap scratch = path.objects().map(MapShape.SCRATCH);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment poison = arena.allocate(scratch.valueSize(), 8).fill(DataPath.POISON);
+            return NextHopCache.perCpuValues(scratch, scratch.firstValue(arena))
+                    .anyMatch(value -> field.slice(value, 0).mismatch(field.slice(poison, 0)) >= 0);
+        }
+    }
+
     static boolean writesScratchField(PacketScript script, Field field, Runnable packets) {
         NextHopCache.share(script.path());
-        BpfMap scratch = script.path().objects().map(MapShape.SCRATCH);
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment before = arena.allocate(scratch.valueSize(), 8).fill(DataPath.POISON);
-            scratch.update(SetupWriter.intSegment(0, arena), before);
-            script.path().withoutPoison(packets);
-            return NextHopCache.perCpuValues(scratch, scratch.firstValue(arena))
-                    .anyMatch(after -> field.slice(after, 0).mismatch(field.slice(before, 0)) >= 0);
-        }
+        script.path().fillScratch();
+        script.path().withoutPoison(packets);
+        return hasLostPoison(script.path(), field);
     }
 }
