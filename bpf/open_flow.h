@@ -218,17 +218,18 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 	if ((mode_header_is_pending(&entry->flow) && !hook_sends_headers()) ||
 	    !route_request(context, scratch, settings))
 		return STEP_DEFER;
+	if (mode_may_repeat_syn(&entry->flow))
+		syn_save(context, &scratch->packet, entry);
+	chosen = entry->flow.target;
+	/* This removes a half-open flow that the packet replaces, so that the new flow is counted below. */
+	if (mode_is_single_use(&entry->flow) && find_repeated_open(scratch))
+		return handle_repeated_open(scratch, chosen);
 	if (is_pooled(&scratch->service, settings) && !is_in(PICKED_UP, entry->flow.state) &&
 	    flow_find(entry, DIRECTION_FORWARD, HALF_OPEN) < 0)
 		pool_commit(&scratch->packet, &scratch->service, &scratch->choice, entry->flow.target);
-	if (mode_may_repeat_syn(&entry->flow))
-		syn_save(context, &scratch->packet, entry);
 	reason = check_limits(entry, settings);
 	if (reason)
 		return refuse_opening(scratch, reason);
-	chosen = entry->flow.target;
-	if (mode_is_single_use(&entry->flow) && find_repeated_open(scratch))
-		return handle_repeated_open(scratch, chosen);
 	if (mode_translates_source(&entry->flow))
 		return STEP_TAKE_PORT;
 	switch (half_open_insert(entry)) {

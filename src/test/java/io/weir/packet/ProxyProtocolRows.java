@@ -280,6 +280,20 @@ final class ProxyProtocolRows {
                                             .dropped(Reason.HEADER_PENDING);
                                 })
                         .counting(Reason.HEADER_PENDING),
+                Row.of(
+                                "a SYN that restarts the handshake counts toward the rate limit, unlike a retransmission",
+                                script -> {
+                                    script.configure(setup -> setup.withLimits(RateLimitRows.perSourceLimit(1, 1)));
+                                    ProxiedConnection proxied =
+                                            ProxiedConnection.v2(script).sendSyn();
+                                    Packet repeated = proxied.request(SYN, CLIENT_ISN, EMPTY, EMPTY);
+                                    script.fromClient(repeated)
+                                            .sent(script.forwarded(proxied.request(
+                                                    SYN, CLIENT_ISN - proxied.header().length, EMPTY, EMPTY)));
+                                    script.fromClient(proxied.request(SYN, 7, EMPTY, EMPTY))
+                                            .dropped(Reason.SOURCE_LIMITED);
+                                })
+                        .counting(Reason.SOURCE_LIMITED),
                 Row.of("the next connection of a port gets a header too, also if the first one had none", script -> {
                             script.handshake();
                             ProxiedConnection proxied =
