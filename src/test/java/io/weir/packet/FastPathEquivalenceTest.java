@@ -10,6 +10,7 @@ import io.weir.linux.bpf.MappedArray;
 import io.weir.testing.KernelTest;
 import io.weir.testing.Seed;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,6 +25,7 @@ class FastPathEquivalenceTest extends PacketNamespaceTest {
 
     private static final int CASES = 160;
     private static final int STEPS = 400;
+    private static final int FLOOD_SYNS = 40;
     private static final int PORT_SETS = 64;
     private static final int PACKETS_SHOWN = 12;
 
@@ -69,6 +71,7 @@ class FastPathEquivalenceTest extends PacketNamespaceTest {
     private Run run(Hook hook, RandomProxy.Mode mode, long seed) {
         Random random = new Random(seed);
         RandomProxy proxy = new RandomProxy(mode, random);
+        String firstConfiguration = proxy.toString();
         List<RandomClient> clients = Stream.generate(() -> new RandomClient(random, proxy))
                 .limit(1 + random.nextInt(5))
                 .toList();
@@ -78,15 +81,20 @@ class FastPathEquivalenceTest extends PacketNamespaceTest {
                 long firstSecond = path.tables().jiffies() / Setup.HZ;
                 path.setPoisoned(true);
                 path.disableChecksumOffload(true);
-                path.setPooling(proxy.pooling);
                 install(path, proxy);
                 Modes.enlargePortIndex(path.objects(), PORT_SETS);
                 for (int step = 1; step <= STEPS; step++) {
                     RandomClient client = clients.get(random.nextInt(clients.size()));
                     if (random.nextInt(100) < 6) {
                         transcript.entries.add(disturb(path, proxy, client, random));
+                    } else if (random.nextInt(400) == 0) {
+                        for (int i = 0; i < FLOOD_SYNS; i++) {
+                            send(path, hook, client.floodSyn(), transcript);
+                        }
                     } else {
-                        client.next().ifPresent(arrival -> send(path, hook, client, arrival, transcript));
+                        client.next()
+                                .flatMap(arrival -> send(path, hook, arrival, transcript))
+                                .ifPresent(client::onOutput);
                     }
                     if (proxy.has(Flag.STORED)) {
                         // A client follows its newest connection. Two in the same jiffy would have no defined order.
@@ -97,7 +105,7 @@ class FastPathEquivalenceTest extends PacketNamespaceTest {
                     }
                 }
                 return new Run(
-                        proxy.toString(),
+                        firstConfiguration,
                         transcript.entries,
                         firstSecond,
                         path.tables().jiffies() / Setup.HZ);
@@ -109,12 +117,15 @@ class FastPathEquivalenceTest extends PacketNamespaceTest {
     private static String disturb(DataPath path, RandomProxy proxy, RandomClient client, Random random) {
         return switch (random.nextInt(6)) {
             case 0 -> {
+                if (random.nextInt(3) == 0) {
+                    proxy.reconfigure(RandomProxy.Mode.values()[random.nextInt(RandomProxy.Mode.values().length)]);
+                }
                 install(path, proxy);
-                yield "new targets";
+                yield "a reload with new targets: " + proxy;
             }
             // A new flow with a random port may or may not displace a deleted flow from the port index.
             case 1 ->
-                proxy.hasRandomPorts()
+                proxy.hasRandomPorts
                         ? "nothing"
                         : "deleted " + client.key() + ": " + path.tables().end(client.key());
             case 2 ->
@@ -133,6 +144,7 @@ class FastPathEquivalenceTest extends PacketNamespaceTest {
     }
 
     private static void install(DataPath path, RandomProxy proxy) {
+        path.setPooling(proxy.pooling);
         path.install(proxy.withRandomTargets(), proxy.modes);
         try (MappedArray settings = path.objects().map(MapShape.SETTINGS).map()) {
             settings.writeInt(0, NodeAbi.Settings.PORT_SETS.offset(), PORT_SETS);
@@ -140,16 +152,14 @@ class FastPathEquivalenceTest extends PacketNamespaceTest {
         }
     }
 
-    private void send(
-            DataPath path, Hook hook, RandomClient client, RandomClient.Arrival arrival, Transcript transcript) {
+    /** Returns the resulting frame, unless it was dropped. */
+    private Optional<byte[]> send(DataPath path, Hook hook, RandomClient.Arrival arrival, Transcript transcript) {
         DataPath.Result result = path.process(hook, arrival.side(), arrival.frame(), 0);
-        if (result.verdict() != Hook.Verdict.DROPPED) {
-            client.onOutput(result.frame());
-        }
         if (hook == Hook.XDP && result.verdict() == Hook.Verdict.SENT) {
             sent++;
             sentByFastPath += FastPathRows.hasUsedSlowPath(path) ? 0 : 1;
         }
         transcript.addPacket(arrival, result);
+        return result.verdict() == Hook.Verdict.DROPPED ? Optional.empty() : Optional.of(result.frame());
     }
 }

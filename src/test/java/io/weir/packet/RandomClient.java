@@ -68,7 +68,7 @@ final class RandomClient {
                 ? Role.VIP
                 : chance(70) || proxy.mode == RandomProxy.Mode.DSR ? Role.OTHER_VIP : Role.NON_VIP;
         this.family = chance(50) ? Family.V4 : Family.V6;
-        this.isUdp = chance(25) && !proxy.hasRandomPorts();
+        this.isUdp = chance(25) && !proxy.hasRandomPorts;
         reconnect();
     }
 
@@ -149,6 +149,13 @@ final class RandomClient {
             return new Arrival(
                     isForged ? Side.CLIENTS : target.side(), packet.withTtl(ttl).frame());
         });
+    }
+
+    /** Returns a SYN from a random port, which begins a connection that never continues. */
+    Arrival floodSyn() {
+        Tcp syn =
+                new Tcp(1024 + random.nextInt(30_000), vip.port(), SYN, random.nextInt(), 0, new byte[0], new byte[0]);
+        return new Arrival(host.side(), Packet.between(family, host, vip, syn).frame());
     }
 
     private Segment nextSegment() {

@@ -37,37 +37,51 @@ final class RandomProxy {
         Role.TARGET, Role.OTHER_TARGET, Role.THIRD_TARGET, Role.LOW_MTU_TARGET, Role.UNLINKED_TARGET
     };
 
-    final Mode mode;
-    final Modes modes;
-    final Pooling pooling;
-    private final Random random;
-    private final DsrVariant dsr;
-    private final boolean crossesFamilies;
-    private final Setup withoutTargets;
-
-    RandomProxy(Mode mode, Random random) {
-        this.mode = mode;
-        this.random = random;
-        this.dsr = DsrVariant.ALL.get(random.nextInt(DsrVariant.ALL.size()));
-        this.crossesFamilies = mode == Mode.CROSS_FAMILY || mode == Mode.DSR && dsr.isCrossFamily();
-        this.modes = mode == Mode.DSR ? dsr.modes() : natModes();
-        this.pooling = pooling();
-        this.withoutTargets = setup();
-    }
-
     /**
      * Whether the NAT source ports vary from run to run. TCP flows then never meet on a port, but a UDP flow or a peer's
      * flow could by chance.
      */
-    boolean hasRandomPorts() {
-        return modes.portCount() > 1;
+    final boolean hasRandomPorts;
+
+    private final Random random;
+    private final boolean isPerDatagram;
+    private final int buckets;
+
+    // A reload can change the following fields.
+    Mode mode;
+    Modes modes;
+    Pooling pooling;
+    private DsrVariant dsr;
+    private Setup withoutTargets;
+
+    RandomProxy(Mode mode, Random random) {
+        this.random = random;
+        this.hasRandomPorts = chance(mode == Mode.FULL_NAT || mode == Mode.CROSS_FAMILY ? 60 : 0);
+        this.isPerDatagram = chance(20);
+        // With one bucket, flows are evicted. The fast path renews :per-datagram records less often, so others would
+        // go.
+        this.buckets = chance(30) && !isPerDatagram ? 1 : 64;
+        reconfigure(mode);
+    }
+
+    /** Switches to this mode, and chooses new options. */
+    void reconfigure(Mode newMode) {
+        mode = newMode;
+        dsr = DsrVariant.ALL.get(random.nextInt(DsrVariant.ALL.size()));
+        modes = (mode == Mode.DSR ? dsr.modes() : natModes()).withPorts(hasRandomPorts ? MANY_PORTS : 1);
+        pooling = pooling();
+        withoutTargets = setup();
+    }
+
+    private boolean crossesFamilies() {
+        return mode == Mode.CROSS_FAMILY || mode == Mode.DSR && dsr.isCrossFamily();
     }
 
     /** Returns a flow that a peer could report for this client. Empty if the flow's effect can vary. */
     Optional<FlowRecord> peerFlow(RandomClient client) {
         Role target = TARGETS[random.nextInt(3)];
         Tables.Key key = client.key();
-        Family family = crossesFamilies ? CrossFamilyConnection.otherFamily(key.family()) : key.family();
+        Family family = crossesFamilies() ? CrossFamilyConnection.otherFamily(key.family()) : key.family();
         FlowRecord flow = PeerFlows.flow(
                 key.family(),
                 client.host,
@@ -78,14 +92,14 @@ final class RandomProxy {
                 key.protocol());
         TranslatedSource source =
                 new TranslatedSource(new Flow.Peer(Role.SERVER_ROUTER.address(family), Modes.FIRST_PORT), false);
-        if (key.protocol() == Transport.UDP && has(Flag.PER_DATAGRAM)) {
+        if (key.protocol() == Transport.UDP && isPerDatagram) {
             return Optional.empty(); // the fast path ignores ordinary flows of such a listener; see bpf/fast_datagram.h
         }
         return switch (mode) {
             case NAT -> Optional.of(flow);
             case DSR -> Optional.of(dsr.applyTo(flow, target));
             case FULL_NAT, CROSS_FAMILY ->
-                Optional.of(FlowCopies.withSource(flow, Optional.of(source))).filter(_ -> !hasRandomPorts());
+                Optional.of(FlowCopies.withSource(flow, Optional.of(source))).filter(_ -> !hasRandomPorts);
         };
     }
 
@@ -104,15 +118,15 @@ final class RandomProxy {
             flags.add(chance(80) ? Flag.PROXY_V2 : Flag.PROXY_V1);
         }
         Modes nat = Modes.of(flags.toArray(Flag[]::new));
-        if (mode != Mode.NAT && chance(60)) {
-            nat = nat.withPorts(MANY_PORTS);
-        }
         return mode != Mode.NAT && chance(30) ? nat.withSources(Role.SERVER_ROUTER) : nat;
     }
 
     private Pooling pooling() {
-        Set<Flag> algorithm = pick(Set.of(), Set.of(Flag.ROUND_ROBIN), Set.of(Flag.LEAST), Set.of(Flag.PERSISTENT));
-        boolean isPerDatagram = chance(25) && !algorithm.contains(Flag.PERSISTENT);
+        Set<Flag> algorithm = pick(
+                Set.of(),
+                Set.of(Flag.ROUND_ROBIN),
+                Set.of(Flag.LEAST),
+                isPerDatagram ? Set.of() : Set.of(Flag.PERSISTENT));
         Pooling options = Pooling.of(Flag.bits(algorithm)
                 | (chance(30) ? Flag.REJECT.bit() : 0)
                 | (isPerDatagram ? Flag.PER_DATAGRAM.bit() : 0));
@@ -131,7 +145,8 @@ final class RandomProxy {
     }
 
     private Setup setup() {
-        Setup setup = Setup.defaults().withEvents().withLimits(new RateLimits(rateLimit(), rateLimit()));
+        Setup setup =
+                Setup.defaults().withBuckets(buckets).withEvents().withLimits(new RateLimits(rateLimit(), rateLimit()));
         for (Family family : Family.values()) {
             setup = setup.with(Setup.vipListener(Role.OTHER_VIP, family, Setup.OTHER_PROXY, Setup.GROUP));
         }
@@ -154,7 +169,7 @@ final class RandomProxy {
         Role[] targets = new Role[1 + random.nextInt(4)];
         Arrays.setAll(targets, _ -> TARGETS[random.nextInt(chance(85) ? 3 : TARGETS.length)]);
         Setup setup = Pooling.withRotation(withoutTargets, targets);
-        if (!crossesFamilies) {
+        if (!crossesFamilies()) {
             return setup;
         }
         Slice v4 = new Slice(Setup.GROUP, Family.V4);
