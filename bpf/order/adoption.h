@@ -22,7 +22,7 @@ static __always_inline void merge_earlier(const struct flow_order *order, __u32 
 		flow->seen = now - order->idle;
 	if (order->state == FLOW_REPLACED)
 		event = ON_ADOPT_ENDED;
-	else if (order->state == FLOW_CLOSING || ((flow->flags | order->flags) & BOTH_FINS) == BOTH_FINS)
+	else if (order->state == FLOW_CLOSING || flags_mean_closing(flow, flow->flags | order->flags))
 		event = ON_ADOPT_CLOSING;
 	flow_change(id, flow_word(&entry->flow), event, order->flags);
 }

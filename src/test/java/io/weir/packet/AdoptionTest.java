@@ -90,6 +90,26 @@ class AdoptionTest extends PacketNamespaceTest {
         });
     }
 
+    /** An upgrade copies each flow twice. In direct server return, the client's FIN sets the FIN flags of both ends. */
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void an_upgrade_takes_two_fin_flags_for_a_close_except_in_direct_server_return(Family family) {
+        for (int mode : new int[] {FlowAbi.MODE_NAT, FlowAbi.MODE_DSR}) {
+            run(family, script -> {
+                for (int result : new int[] {FlowCommandAbi.ORDER_DONE, FlowCommandAbi.ORDER_KEPT}) {
+                    assertThat(adopt(script, TCP, State.ESTABLISHED, command -> {
+                                FlowCommandAbi.FlowOrder.MODE.set(command, mode);
+                                FlowCommandAbi.FlowOrder.FLAGS.set(
+                                        command, FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET);
+                            }))
+                            .isEqualTo(result);
+                }
+                assertThat(script.flow(CLIENT, VIP, TCP).orElseThrow().state())
+                        .isEqualTo(mode == FlowAbi.MODE_DSR ? State.ESTABLISHED : State.CLOSING);
+            });
+        }
+    }
+
     @Test
     void an_upgrade_keeps_the_newer_of_two_connections_from_the_same_client_port() {
         run(Family.V4, script -> {
