@@ -8,6 +8,7 @@
 #ifndef WEIR_ASSIGN_TARGET_H
 #define WEIR_ASSIGN_TARGET_H
 
+#include "select/limit.h"
 #include "select/pool.h"
 #include "unconfirmed.h"
 
@@ -83,6 +84,15 @@ __noinline enum reason assign_target(struct scratch *scratch)
 		return REASON_NO_TARGET;
 	entry_assign(&scratch->entry, index, target);
 	return REASON_NONE;
+}
+
+/* Takes back what a new flow has cost its client and its target, so that TC does not charge the same SYN again. */
+__noinline int refund_opening(struct scratch *scratch)
+{
+	if (!scratch)
+		return 0;
+	pool_undo(&scratch->packet, &scratch->service, &scratch->choice, scratch->entry.flow.target, settings_find());
+	return limit_refund_new(&scratch->entry);
 }
 
 #endif

@@ -358,15 +358,6 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 	return STEP_TRACK_UNCONFIRMED_REQUEST;
 }
 
-/* Takes back what a new flow has cost its client and its target, so that TC does not charge the same SYN again. */
-__noinline int refund_opening(struct scratch *scratch)
-{
-	if (!scratch)
-		return 0;
-	pool_undo(&scratch->packet, &scratch->service, &scratch->choice, scratch->entry.flow.target, settings_find());
-	return limit_refund_new(&scratch->entry);
-}
-
 /* Inserts a flow that needs a NAT source port. The port is reserved first, so that no two flows get the same one. */
 __noinline enum step take_port(hook_context *context, struct scratch *scratch)
 {
