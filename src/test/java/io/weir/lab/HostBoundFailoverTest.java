@@ -12,7 +12,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
@@ -76,7 +76,12 @@ class HostBoundFailoverTest {
         idleServer.setSoTimeout(REQUEST_INTERVAL_MS);
         Await.until("the old master resets the idle connection", Duration.ofMillis(TIMEOUT_MS), () -> {
             openAndCloseRoutedConnection(routedListener);
-            return catchThrowable(() -> idleServer.getInputStream().read()) instanceof SocketException;
+            Throwable failure = catchThrowable(() -> idleServer.getInputStream().read());
+            if (failure instanceof SocketTimeoutException) {
+                return false;
+            }
+            assertThat(failure).hasMessage("Connection reset");
+            return true;
         });
         for (Socket socket : List.of(lateServer, idleClient, lateClient)) {
             assertThatThrownBy(() -> socket.getInputStream().read()).hasMessage("Connection reset");

@@ -29,6 +29,7 @@ final class Transcript implements AutoCloseable {
     private static final int IPV4_ID_OFFSET = 18;
     private static final int IPV4_CHECKSUM_OFFSET = 24;
 
+    /** Omits "probes": the fast path cancels a flow's keepalive probes only when it renews the next hop. */
     private static final List<String> FLOW_FIELDS = List.of("flags", "target", "port", "mode", "source", "answered");
 
     final List<String> entries = new ArrayList<>();
@@ -75,7 +76,7 @@ final class Transcript implements AutoCloseable {
         path.tables().forEachRecord(record -> {
             Tables.State state = Tables.State.values()[record.getInt(FlowAbi.Flow.STATE)];
             // An ended flow only waits to be freed. The fast path hides it earlier than the slow path does.
-            if (state == Tables.State.REPLACED || state == Tables.State.SILENT) {
+            if (state == Tables.State.REPLACED) {
                 return;
             }
             StringBuilder flow = new StringBuilder(record.forwardKey() + " " + state);
@@ -122,6 +123,7 @@ final class Transcript implements AutoCloseable {
 
     private static String describe(RawEvent event) {
         String change = switch (event.change()) {
+            // The handshake's duration is omitted. TC does not time a SYN that XDP has already recorded.
             case RawEvent.Opening opening -> opening.promoted() ? "taken over" : "opened";
             case RawEvent.End end -> "ended by " + end.ending() + ", " + end.totals();
             case RawEvent.FlagsChanged changed -> "has flags " + changed.flags();
