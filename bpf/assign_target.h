@@ -86,7 +86,7 @@ __noinline enum reason assign_target(struct scratch *scratch)
 	return REASON_NONE;
 }
 
-/* Takes back what a new flow has cost its client and its target, so that TC does not charge the same SYN again. */
+/* Returns a SYN's rate limit tokens and reverses its load balancing counts, because TC will process the SYN again. */
 __noinline int refund_opening(struct scratch *scratch)
 {
 	if (!scratch)

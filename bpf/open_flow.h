@@ -323,7 +323,7 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 
 	if (!scratch)
 		return STEP_DEFER;
-	/* The next target may need a SYN challenge. TC would then find the old flow gone, and take the SYN for a new one. */
+	/* Leave the move to TC. If the new target needs a SYN challenge, XDP would remove the flow and then defer. */
 	if (!hook_answers_refusals() && is_syn(&scratch->packet) && mode_translates_source(&scratch->entry.flow))
 		return STEP_DEFER;
 	scratch->shadow = scratch->entry;

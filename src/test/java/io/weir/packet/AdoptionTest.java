@@ -93,7 +93,7 @@ class AdoptionTest extends PacketNamespaceTest {
     /** An upgrade copies each flow twice. In direct server return, the client's FIN sets the FIN flags of both ends. */
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_upgrade_takes_two_fin_flags_for_a_close_except_in_direct_server_return(Family family) {
+    void an_upgrade_closes_a_flow_with_both_fin_flags_except_in_direct_server_return(Family family) {
         for (int mode : new int[] {FlowAbi.MODE_NAT, FlowAbi.MODE_DSR}) {
             run(family, script -> {
                 for (int result : new int[] {FlowCommandAbi.ORDER_DONE, FlowCommandAbi.ORDER_KEPT}) {

@@ -365,10 +365,10 @@ final class FastPathRows {
 
     /** Whether the slow path has rewritten the last packet. Needs {@link DataPath#setPoisoned}. */
     static boolean hasUsedSlowPath(DataPath path) {
-        return hasLostPoison(path, REWRITE);
+        return isScratchFieldWritten(path, REWRITE);
     }
 
-    private static boolean hasLostPoison(DataPath path, Field field) {
+    private static boolean isScratchFieldWritten(DataPath path, Field field) {
         BpfMap scratch = path.objects().map(MapShape.SCRATCH);
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment poison = arena.allocate(scratch.valueSize(), 8).fill(DataPath.POISON);
@@ -381,6 +381,6 @@ final class FastPathRows {
         NextHopCache.share(script.path());
         script.path().fillScratch();
         script.path().withoutPoison(packets);
-        return hasLostPoison(script.path(), field);
+        return isScratchFieldWritten(script.path(), field);
     }
 }
