@@ -58,8 +58,7 @@ final class RandomProxy {
         this.random = random;
         this.hasRandomPorts = chance(mode == Mode.FULL_NAT || mode == Mode.CROSS_FAMILY ? 60 : 0);
         this.isPerDatagram = chance(20);
-        // With one bucket, flows are evicted. The fast path renews :per-datagram records less often, so others would
-        // go.
+        // One bucket forces evictions. With :per-datagram, XDP and TC would evict different records.
         this.buckets = chance(30) && !isPerDatagram ? 1 : 64;
         reconfigure(mode);
     }
