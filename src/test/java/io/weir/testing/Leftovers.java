@@ -5,6 +5,7 @@ import io.weir.node.reload.ReloadRecord;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
@@ -108,29 +109,33 @@ public final class Leftovers {
         return String.valueOf(path.getFileName());
     }
 
+    /** Returns no entries if the directory is gone, because other threads and processes clean up at the same time. */
     private static List<Path> children(Path directory) {
         if (!Files.isDirectory(directory)) {
             return List.of();
         }
         try (Stream<Path> children = Files.list(directory)) {
             return children.toList();
+        } catch (NoSuchFileException e) {
+            return List.of();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
+    /** Lists a file, or a directory and everything below it, with each directory before its entries. */
     private static List<Path> tree(Path root) {
-        return Stream.concat(
-                        Stream.of(root),
-                        children(root).stream()
-                                .flatMap(path -> Files.isDirectory(path) ? tree(path).stream() : Stream.of(path)))
+        // A test's symbolic link can point to files that the test does not own, such as /sys/fs/bpf.
+        List<Path> children = Files.isSymbolicLink(root) ? List.of() : children(root);
+        return Stream.concat(Stream.of(root), children.stream().flatMap(path -> tree(path).stream()))
                 .toList();
     }
 
     private static void removeTree(Path root) {
-        children(root).forEach(Leftovers::removeTree);
         try {
-            Files.deleteIfExists(root);
+            for (Path path : tree(root).reversed()) {
+                Files.deleteIfExists(path);
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -2,15 +2,22 @@ package io.weir.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.files.OwnFiles;
 import io.weir.node.host.RuntimeFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 @LabTest
 class LeftoversTest {
@@ -18,6 +25,10 @@ class LeftoversTest {
     private static final String PREFIX = "weirleft";
     private static final Path TEMP_DIR = Path.of(System.getProperty("java.io.tmpdir"));
     private static final long TIMEOUT_SECONDS = 30;
+    private static final int PARALLEL_CLEANUPS = 4;
+
+    /** Enough directories that the parallel cleanups overlap. */
+    private static final int DIRECTORIES = 2_000;
 
     @Test
     void the_cleanup_removes_only_the_resources_of_dead_processes() throws Exception {
@@ -46,6 +57,42 @@ class LeftoversTest {
         assertThat(resourcePaths(liveName)).noneMatch(Files::exists);
     }
 
+    /** Labs start in parallel, and each of them first removes the leftovers of an interrupted test run. */
+    @Test
+    void parallel_cleanups_of_the_same_leftovers_all_succeed() throws Exception {
+        Process owner = new ProcessBuilder("true").start();
+        owner.waitFor();
+        String deadName = PREFIX + "-" + owner.pid();
+        Path files = TEMP_DIR.resolve(deadName + "-files");
+        createResources(deadName);
+        for (int i = 0; i < DIRECTORIES; i++) {
+            Files.createDirectories(files.resolve("node" + i, "run"));
+        }
+        Callable<Object> cleanup = Executors.callable(() -> Leftovers.removeOrphans(PREFIX));
+
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            assertThat(threads.invokeAll(Collections.nCopies(PARALLEL_CLEANUPS, cleanup)))
+                    .allSatisfy(Future::get);
+            assertThat(files).doesNotExist();
+            assertThat(resourcePaths(deadName)).noneMatch(Files::exists);
+        } finally {
+            Leftovers.remove(deadName);
+        }
+    }
+
+    @Test
+    void the_cleanup_removes_a_symbolic_link_but_not_its_target(@TempDir Path target) throws IOException {
+        String name = Leftovers.ownName(PREFIX);
+        Path kept = Files.writeString(target.resolve("kept"), "kept");
+        Path files = Files.createDirectory(TEMP_DIR.resolve(name + "-files"));
+        Files.createSymbolicLink(files.resolve("link"), target);
+
+        Leftovers.remove(name);
+
+        assertThat(files).doesNotExist();
+        assertThat(kept).exists();
+    }
+
     private static Path namespace(String name) {
         return Path.of("/run/netns", name + "-host");
     }
@@ -57,7 +104,10 @@ class LeftoversTest {
 
     private static void createResources(String name) throws IOException {
         Run.command("ip", "netns", "add", name + "-host");
-        Files.createDirectories(Path.of("/sys/fs/bpf", name, "maps"));
+        Path maps = Files.createDirectories(Path.of("/sys/fs/bpf", name, "maps"));
+        try (BpfMap map = BpfMap.array("left", Integer.BYTES, 1, 0)) {
+            map.pin(maps.resolve("left"));
+        }
         OwnFiles.replace(RuntimeFile.HEALTH.path(Path.of("/sys/fs/bpf", name)), "left", OwnFiles.FOR_ALL);
         Files.writeString(TEMP_DIR.resolve(name + "-file"), "left");
     }
