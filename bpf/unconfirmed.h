@@ -116,6 +116,8 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 		note_unproven_reply(packet, entry);
 		return STEP_TRANSLATE;
 	}
+	if (packet->tcp_flags & TCP_RST && must_keep_refused_flow(scratch))
+		return STEP_TRANSLATE;
 	return mode_reply_confirms(context, packet, entry, settings) ? STEP_CONFIRM : STEP_TRANSLATE;
 }
 

@@ -136,6 +136,24 @@ static __always_inline enum reason reply_obstacle(const struct packet *packet, c
 	return is_translated_at_egress(packet, rewrite, hop) ? REASON_REPLY_BY_STACK : obstacle;
 }
 
+/*
+ * Whether a target's RST must not free its half-open flow yet. If the ingress hook leaves the RST to the kernel, the
+ * egress hook needs the flow to translate the RST.
+ */
+__noinline bool must_keep_refused_flow(struct scratch *scratch)
+{
+	const struct rewrite *rewrite;
+	const struct packet *packet;
+
+	if (!scratch)
+		return false;
+	packet = &scratch->packet;
+	rewrite = &scratch->rewrite;
+	return !hook_is_egress(packet) && !must_bypass_stack(packet, rewrite) &&
+	       reply_obstacle(packet, rewrite, &rewrite->hop, hop_obstacle(packet, &rewrite->hop)) ==
+		       REASON_REPLY_BY_STACK;
+}
+
 /* Whether a packet with this reason code is passed to the kernel's stack without NAT. */
 static __always_inline bool stays_untranslated(enum reason obstacle)
 {

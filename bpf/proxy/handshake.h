@@ -21,6 +21,7 @@
 #ifndef WEIR_PROXY_HANDSHAKE_H
 #define WEIR_PROXY_HANDSHAKE_H
 
+#include "output/obstacle.h"
 #include "output/reverse_path.h"
 #include "proxy/segment.h"
 
@@ -173,7 +174,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 
 	pass_shifted(scratch);
 	if (flags & TCP_RST) {
-		note_refusal(entry);
+		if (!must_keep_refused_flow(scratch))
+			note_refusal(entry);
 	} else if (flags == (TCP_SYN | TCP_ACK) && !is_spliced(&entry->flow)) {
 		/* The target has accepted a new connection, so end any old flow with the same addresses and ports. */
 		end_earlier_flows(scratch);

@@ -111,6 +111,13 @@ __noinline enum bind_step match_target(hook_context *context, struct scratch *sc
 		return BIND_DROP;
 	has_accepted = scratch->entry.flow.state == FLOW_SYN_RECEIVED;
 	flags = binding->in.flags;
+	/*
+	 * A refusal gets here twice if the first TC hook leaves the translation to the second, as for a full NAT target
+	 * on this host. The first time has already ended the connection's SNI state.
+	 */
+	if (hello && hello->stage == STAGE_DONE && !has_accepted && flags & TCP_RST &&
+	    acknowledges_syn(scratch, binding, hello))
+		return BIND_BALANCE;
 	if (!hello || hello->stage < STAGE_CONNECTING) { /* the connection's SNI state was evicted from its map */
 		if (has_accepted && may_confirm(context, scratch, &binding->in))
 			confirm_spliced(scratch, 0);

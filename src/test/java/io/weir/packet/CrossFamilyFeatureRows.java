@@ -8,6 +8,7 @@ import static io.weir.packet.ProxyProtocolRows.EMPTY;
 import static io.weir.packet.ProxyProtocolRows.FIRST_SEQ;
 import static io.weir.packet.ProxyProtocolRows.TIMESTAMP_OPTION;
 import static io.weir.packet.Role.CLIENT;
+import static io.weir.packet.Role.LOCAL_TARGET;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.SERVER_ROUTER;
 import static io.weir.packet.Role.TARGET;
@@ -183,6 +184,35 @@ final class CrossFamilyFeatureRows {
                                     .dropped(Reason.HELLO_TAKEN);
                             replay.forEach(segment ->
                                     connection.sendRequest(connection.client().send(segment), sni.forTarget(segment)));
+                        }),
+                SniFixture.row(
+                        "across families, the refusal of a target on this host resets the client of an SNI route",
+                        (script, sni) -> {
+                            CrossFamilyConnection connection =
+                                    CrossFamilyConnection.start(script, CrossFamilyConnection.MODES, LOCAL_TARGET);
+                            sni.withStream(ClientHello.of("other.test"), LOCAL_TARGET)
+                                    .clientHandshake();
+                            script.path()
+                                    .process(
+                                            Hook.INGRESS,
+                                            Side.CLIENTS,
+                                            sni.hello().frame(),
+                                            0);
+                            script.path().hellos().takeEffects();
+                            script.path().invalidateCounters();
+                            sni.targetIsn = -1;
+                            sni.targetWindow = 0;
+                            Packet refusal = sni.targetPacket(RST | ACK, 0, 0, 0);
+                            Packet reply = connection.reply(refusal.transport());
+                            // The reply passes both hooks of the loopback interface.
+                            script.injectAt(Hook.EGRESS, Side.LOOPBACK, reply.frame())
+                                    .passed(Reason.NOT_SERVICE);
+                            connection.sendReply(
+                                    script.inject(Side.LOOPBACK, reply)
+                                            .withTargetsOf(connection.targetFamily())
+                                            .counting(LOCAL_TARGET, Count.HANDSHAKE_RESETS),
+                                    connection.reply(sni.forClient(refusal).transport()));
+                            assertThat(script.halfOpen(CLIENT, VIP, TCP)).isEmpty();
                         }));
     }
 

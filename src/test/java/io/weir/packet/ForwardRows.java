@@ -17,6 +17,7 @@ import static io.weir.packet.Role.UNROUTED_CLIENT;
 import static io.weir.packet.Role.UNROUTED_TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
+import static io.weir.packet.Transport.RST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.model.IpAddress.Family;
@@ -141,6 +142,18 @@ final class ForwardRows {
                             script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
                             Packet synAck = script.synAck(TARGET, UNROUTED_CLIENT);
                             script.fromTarget(synAck).passed(Reason.REPLY_BY_STACK);
+                        })
+                        .counting(Reason.REPLY_BY_STACK),
+                Row.of("a refusal that is translated at egress ends its flow only there", script -> {
+                            Packet syn = script.syn(UNROUTED_CLIENT, VIP);
+                            script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
+                            Packet refusal = script.tcp(TARGET, UNROUTED_CLIENT, RST | ACK);
+                            script.fromTarget(refusal).passed(Reason.REPLY_BY_STACK);
+                            script.injectAt(Hook.EGRESS, Side.SERVERS, refusal.frame())
+                                    .counting(Count.HANDSHAKE_RESETS)
+                                    .translated(refusal.withSource(VIP));
+                            assertThat(script.halfOpen(UNROUTED_CLIENT, VIP, Transport.TCP))
+                                    .isEmpty();
                         })
                         .counting(Reason.REPLY_BY_STACK),
                 passedToStackRow(

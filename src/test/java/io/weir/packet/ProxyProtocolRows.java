@@ -234,7 +234,18 @@ final class ProxyProtocolRows {
                     script.fromTarget(proxied.reply(RST | ACK, FIRST_SEQ - proxied.header().length))
                             .counting(Count.HANDSHAKE_RESETS)
                             .sent(script.returned(proxied.reply(RST | ACK, FIRST_SEQ)));
-                }));
+                }),
+                Row.of("a refusal that is translated at egress also gets the numbers of the client's SYN", script -> {
+                            ProxiedConnection proxied =
+                                    ProxiedConnection.v2(script).sendSyn();
+                            Packet refusal = proxied.reply(RST | ACK, FIRST_SEQ - proxied.header().length);
+                            script.fromTarget(refusal.tagged(7)).passed(Reason.REPLY_BY_STACK);
+                            script.injectAt(Hook.EGRESS, Side.SERVERS, refusal.frame())
+                                    .counting(Count.HANDSHAKE_RESETS)
+                                    .translated(
+                                            proxied.reply(RST | ACK, FIRST_SEQ).withSource(VIP));
+                        })
+                        .counting(Reason.REPLY_BY_STACK));
     }
 
     private static List<Row> spoofing() {

@@ -4,6 +4,7 @@ package io.weir.packet;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
+import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.RST;
 import static io.weir.stats.Reason.CONNECTION_UNKNOWN;
 import static io.weir.stats.Reason.HELLO_TAKEN;
@@ -12,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.model.Cidr;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
+import io.weir.packet.Counters.Count;
 import io.weir.packet.SniTables.Outcome;
 import io.weir.stats.Reason;
 import java.util.List;
@@ -73,6 +75,21 @@ final class SniRefusalRows {
                                     .isEmpty();
                             script.runTimerAfter(60);
                         }),
+                SniFixture.row(
+                        "a target's refusal reaches the client if it is translated only at egress",
+                        (script, connection) -> {
+                            connection.expectSynToTarget();
+                            connection.targetIsn = -1;
+                            connection.targetWindow = 0;
+                            Packet refusal = connection.targetPacket(RST | ACK, 0, 0, 0);
+                            script.fromTarget(refusal.tagged(7)).passed(Reason.REPLY_BY_STACK);
+                            script.injectAt(Hook.EGRESS, Side.SERVERS, refusal.frame())
+                                    .counting(Count.HANDSHAKE_RESETS)
+                                    .translated(connection.forClient(refusal).withSource(VIP));
+                            assertFlowIsGone(script, connection);
+                        },
+                        Reason.REPLY_BY_STACK,
+                        CONNECTION_UNKNOWN),
                 SniFixture.row(
                         "a name without a target waits for one, and never gets another tenant's",
                         (script, connection) -> {

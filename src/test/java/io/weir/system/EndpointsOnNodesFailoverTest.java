@@ -11,7 +11,9 @@ import static io.weir.system.Feature.LONG;
 import static io.weir.system.Feature.RESET_IDLE;
 import static io.weir.system.Feature.ROUND_ROBIN;
 import static io.weir.system.Feature.SERVERS_ON_NODES;
+import static io.weir.system.Feature.SERVER_STOPS_LISTENING;
 import static io.weir.system.Feature.SLOW_ADDRESS_HOOK;
+import static io.weir.system.Feature.SNI;
 import static io.weir.system.Feature.STANDBY;
 
 import io.weir.testing.LabTest;
@@ -36,6 +38,13 @@ class EndpointsOnNodesFailoverTest {
     @Test
     void a_connection_between_two_addresses_of_the_old_master_survives() {
         SystemTest.assertScenariosPass(Stream.of(failover(SERVERS_ON_NODES, CLIENTS_ON_NODES, BACKUP, IPV4, LONG)));
+    }
+
+    /** The server's RST passes both TC hooks of the loopback interface before Weir translates it. */
+    @Test
+    void a_server_on_the_new_master_can_refuse_the_client_of_an_sni_route() {
+        SystemTest.assertScenariosPass(
+                Stream.of(failover(SERVER_STOPS_LISTENING, SERVERS_ON_NODES, SNI, CROSS_FAMILY, IPV4)));
     }
 
     private static Scenario failover(Feature... options) {

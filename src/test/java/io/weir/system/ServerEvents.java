@@ -8,6 +8,7 @@ import static io.weir.system.Feature.REVISION;
 import static io.weir.system.Feature.STORED_PERSISTENCE;
 import static io.weir.system.Violation.Invariant.BOTH_ENDS_SEE_CLOSE;
 import static io.weir.system.Violation.Invariant.DRAINS_COMPLETE;
+import static io.weir.system.Violation.Invariant.NEW_CONNECTIONS_SUCCEED;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.system.Configuration.Version;
@@ -38,6 +39,7 @@ record ServerEvents(Site site, History history, int server) {
      */
     void fail(boolean isCrash) {
         history.log("server " + server + (isCrash ? " dies" : " stops listening"));
+        double failedAt = history.now();
         List<Connection> openConnections = established();
         Predicate<Service> endsConnections = service -> isCrash || service.has(RESET_UNHEALTHY);
         Period changePeriod = beginPoolChange();
@@ -69,6 +71,20 @@ record ServerEvents(Site site, History history, int server) {
         services().forEach(service -> site.startServer(service, server));
         downPeriod.end();
         restore(changePeriod, resetPeriod);
+        awaitServedOrRefused(failedAt);
+    }
+
+    /** A failed server may refuse a connection, but the client must learn of the refusal instead of hanging. */
+    private void awaitServedOrRefused(double since) {
+        List<Connection> connections = history.connections()
+                .filter(connection -> connection.startedAt >= since && connection.plan.kind() != Connection.Kind.UDP)
+                .toList();
+        NEW_CONNECTIONS_SUCCEED.await(
+                CLOSE_TIMEOUT,
+                () -> connections.stream()
+                        .filter(connection -> connection.isOpenAtClient() && !connection.wasServed())
+                        .map(connection -> connection + "; it was neither served nor refused")
+                        .findFirst());
     }
 
     private static boolean isRetried(Connection connection) {

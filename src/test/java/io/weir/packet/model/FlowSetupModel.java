@@ -73,6 +73,11 @@ final class FlowSetupModel {
         return new FlowMatch(halfOpen, true, confirms && confirm(packet, halfOpen, true));
     }
 
+    private static boolean isLeftToEgress(Hook hook, Side side, ParsedPacket reply, Flow flow) {
+        return Output.routingReason(hook, side, reply, RouteModel.to(reply.destination), Rewrite.of(flow, true))
+                == Reason.REPLY_BY_STACK;
+    }
+
     private FlowMatch promoteReply(Hook hook, Side side, ParsedPacket packet) throws Refusal {
         Flow replica = state.table.findReply(packet.key(), Flow.REPLICATED, state.now);
         if (replica == null || !ReplicaModel.resolveTarget(replica, selection)) {
@@ -130,7 +135,9 @@ final class FlowSetupModel {
     private boolean replyConfirms(Hook hook, Side side, ParsedPacket packet, Flow halfOpen) {
         boolean proven = output.isFromTarget(hook, side, packet);
         halfOpen.unproven |= !proven && packet.protocol == TCP && (packet.tcpFlags & RST) == 0;
-        return proven && targetConfirms(packet, halfOpen);
+        // The egress hook needs the flow to translate an RST that the kernel forwards.
+        boolean mustKeepFlow = (packet.tcpFlags & RST) != 0 && isLeftToEgress(hook, side, packet, halfOpen);
+        return proven && !mustKeepFlow && targetConfirms(packet, halfOpen);
     }
 
     private FlowMatch openForward(Side side, ParsedPacket packet) throws Refusal {
