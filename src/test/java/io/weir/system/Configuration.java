@@ -141,12 +141,22 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
                 {:proxies
                  [%s]
                  :settings
-                 {:closing-timeout-sec %d :udp-timeout-sec 3 :recovery-step-sec 0 :drain-check-interval-ms %d%s}}
+                 {:closing-timeout-sec %d :udp-timeout-sec 3 :recovery-step-sec 0 :drain-check-interval-ms %d%s%s}}
                 """.formatted(
                         proxies,
                         closingTimeoutSec,
                         drainCheckMs,
+                        rateLimits(),
                         nodeSettings.stream().map(line -> "\n  " + line).collect(Collectors.joining()));
+    }
+
+    private String rateLimits() {
+        if (!scenario.has(Feature.RATE_LIMITS)) {
+            return "";
+        }
+        String count = scenario.chooseVariant(Feature.RATE_LIMITS, 2) == 0 ? ":attempts" : ":handshakes";
+        return "\n  :rate-limits {:per-source %1$s :per-backend %1$s}"
+                .formatted("{:requests-per-sec 2000 :burst 2000 :count " + count + "}");
     }
 
     private String proxy(Service service, String proxy) {

@@ -145,7 +145,10 @@ enum Feature {
     /** Clients connect from the ports of connections that have just closed, as proxies and NAT gateways do. */
     REUSED_PORTS(Kind.NEWER_OPTION),
     /** See {@link QuickFailback}. */
-    QUICK_FAILBACK(Kind.NEWER_EVENT);
+    QUICK_FAILBACK(Kind.NEWER_EVENT),
+
+    /** Rate limits that the traffic stays below. New connections then take other branches of the data path. */
+    RATE_LIMITS(Kind.NEWER_SITE);
 
     /**
      * The categories of features. Five of them apply to a single service: MODE, FAMILY, OPTION, NEWER_OPTION and

@@ -47,7 +47,8 @@ record Outcome(
             try {
                 lines.add(node + " " + node.get("status"));
                 lines.add(node + " " + node.get("cluster/status"));
-                node.get("connections").path("connections").forEach(flow -> lines.add(node + " " + flow));
+                lines.add(node + " " + node.get("drains"));
+                node.get("connections?limit=1000").path("connections").forEach(flow -> lines.add(node + " " + flow));
             } catch (RuntimeException e) {
                 lines.add(node + " does not answer: " + e);
                 node.threadDump().forEach(line -> lines.add(node + " " + line));

@@ -28,6 +28,7 @@ import static io.weir.system.Feature.PER_DATAGRAM;
 import static io.weir.system.Feature.POWER_OFF;
 import static io.weir.system.Feature.PROXY_V1;
 import static io.weir.system.Feature.PROXY_V2;
+import static io.weir.system.Feature.RATE_LIMITS;
 import static io.weir.system.Feature.REBALANCE;
 import static io.weir.system.Feature.RELOAD;
 import static io.weir.system.Feature.RESET_IDLE;
@@ -72,7 +73,7 @@ class SystemTest {
             172_147_006L,
             List.of(
                     Set.of(GATEWAY, PROXY_V1, SMALL_BACKLOG, SYN_COOKIES, DRAIN, STANDBY, MAX_CONNECTIONS, RESET_IDLE),
-                    Set.of(RELOAD, SERVERS_ON_NODES, CROSS_FAMILY),
+                    Set.of(RELOAD, SERVERS_ON_NODES, CROSS_FAMILY, RATE_LIMITS),
                     Set.of(REBALANCE, GUE, LEAST_CONNECTIONS),
                     Set.of(LARGE_DATAGRAMS, GUE, DUAL_STACK),
                     Set.of(LARGE_DATAGRAMS, CROSS_FAMILY),
