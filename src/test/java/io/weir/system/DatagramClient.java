@@ -115,12 +115,6 @@ final class DatagramClient implements Runnable {
                     }
                     throw lost;
                 }
-                // With :address :local, a new master refuses datagrams until it has noticed the VIP. Retry at the
-                // same pace as after a loss, or all attempts would fall into that moment.
-                if (lost instanceof PortUnreachableException
-                        && flow.plan.service().has(Feature.LOCAL_ADDRESS)) {
-                    LockSupport.parkNanos(Duration.ofMillis(TIMEOUT_MS).toNanos());
-                }
             } catch (SocketException tooBig) {
                 if (!mayLearnMtu || attemptsLeft == 1) {
                     throw tooBig;
