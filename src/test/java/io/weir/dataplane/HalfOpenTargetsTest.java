@@ -85,7 +85,7 @@ class HalfOpenTargetsTest {
                 halfOpen(40003, Protocol.TCP, FlowState.SYN_SENT, dsr),
                 halfOpen(40004, Protocol.TCP, FlowState.PICKED_UP, OldFlow.Translation.NONE));
 
-        assertThat(dataplane.flowsOn(3, 7)).isEqualTo(2);
+        assertThat(countAfterIdleTime(Duration.ZERO)).isEqualTo(2);
         assertThat(dataplane.flowsOn(7))
                 .as("the flows that use the target's index")
                 .isEqualTo(4);

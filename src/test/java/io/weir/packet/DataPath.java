@@ -4,6 +4,7 @@ import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.flows.FlowCommands;
+import io.weir.dataplane.flows.HalfOpenTargets;
 import io.weir.dataplane.flows.KernelInspection;
 import io.weir.dataplane.flows.KernelReplicaTable;
 import io.weir.dataplane.flows.ReplicaTables;
@@ -25,6 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 
 /**
  * Loads the real BPF programs, with private maps, and runs test packets through them. Nothing is attached to an
@@ -300,6 +302,16 @@ public final class DataPath implements AutoCloseable {
                 KernelInspection inspection =
                         new KernelInspection(objects, commands, new Jiffies(Setup.HZ), emptyLookup)) {
             return inspection.predict(query, namespace.index(Side.CLIENTS));
+        }
+    }
+
+    /** Counts the half-open flows that a drain of this target would wait for. A tunnel can use either of its addresses. */
+    long halfOpenForDrain(Role target) {
+        try (FlowCommands commands = new FlowCommands(objects)) {
+            var flows = new HalfOpenTargets(objects, new Jiffies(Setup.HZ), commands::now, System::nanoTime);
+            return Stream.of(Family.values())
+                    .mapToLong(family -> flows.count(Setup.PROXY, Setup.index(target, family)))
+                    .sum();
         }
     }
 

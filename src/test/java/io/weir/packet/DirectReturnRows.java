@@ -15,14 +15,11 @@ import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.RST;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.flows.HalfOpenTargets;
 import io.weir.flow.CloseFlags;
 import io.weir.flow.FlowRecord;
 import io.weir.linux.bpf.BpfMap;
-import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
 import io.weir.stats.Reason;
 import java.lang.foreign.MemorySegment;
@@ -95,19 +92,19 @@ final class DirectReturnRows {
                 TARGET,
                 script.tcp(CLIENT, VIP, ACK),
                 step -> step.counting(Count.HANDSHAKES).withReason(Reason.TABLE_FULL));
-        assertThat(halfOpenForDrain(script)).isOne();
+        assertThat(script.path().halfOpenForDrain(TARGET)).isOne();
 
         dsr.assertReaches(TARGET, script.tcp(CLIENT, VIP, FIN | ACK), step -> step.withReason(Reason.TABLE_FULL));
         dsr.assertReaches(TARGET, script.tcp(CLIENT, VIP, ACK), step -> step.withReason(Reason.TABLE_FULL));
-        assertThat(halfOpenForDrain(script)).as("after the FIN").isZero();
+        assertThat(script.path().halfOpenForDrain(TARGET)).as("after the FIN").isZero();
 
         dsr.assertReaches(TARGET, script.syn(CLIENT, VIP), step -> step.withReason(Reason.TABLE_FULL));
-        assertThat(halfOpenForDrain(script))
+        assertThat(script.path().halfOpenForDrain(TARGET))
                 .as("after a new SYN from the same port")
                 .isOne();
 
         dsr.assertReaches(TARGET, script.tcp(CLIENT, VIP, RST));
-        assertThat(halfOpenForDrain(script))
+        assertThat(script.path().halfOpenForDrain(TARGET))
                 .as("after an RST, which the target may ignore")
                 .isOne();
 
@@ -115,14 +112,6 @@ final class DirectReturnRows {
         dsr.setTarget(OTHER_TARGET);
         script.configure(setup -> setup.withholding(false, TARGET));
         dsr.assertReaches(OTHER_TARGET, script.syn(CLIENT, VIP), step -> step.counting(OTHER_TARGET, Count.SYNS));
-    }
-
-    /** Counts the half-open flows that a drain of TARGET would wait for. A tunnel can use either of its addresses. */
-    private static long halfOpenForDrain(PacketScript script) {
-        var flows = new HalfOpenTargets(script.path().objects()::map, Jiffies.FASTEST, () -> 0, System::nanoTime);
-        return Stream.of(Family.values())
-                .mapToLong(family -> flows.count(Setup.PROXY, Setup.index(TARGET, family)))
-                .sum();
     }
 
     private static Row row(DsrVariant variant, String name, Consumer<DsrClient> test) {

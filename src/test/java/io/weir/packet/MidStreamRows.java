@@ -38,6 +38,19 @@ final class MidStreamRows {
                 waitsForUpgrade("stored persistence", Pooling.NONE.withPersistence(32, 128)),
                 waitsForUpgrade("a connection limit", Pooling.NONE.withLimits(Map.of(TARGET, 5))),
                 waitsForUpgrade("retries", Pooling.NONE.withRetries(1)),
+                delaysDrainBriefly("RST", RST),
+                delaysDrainBriefly("ACK", ACK),
+                delaysDrainBriefly("FIN", FIN | ACK),
+                Row.of("a drain waits for a picked-up connection whose replies use an unexpected interface", script -> {
+                            adopt(script, ACK);
+                            Packet data = script.tcp(TARGET, CLIENT, ACK);
+                            script.expectSent(
+                                    script.inject(Side.CLIENTS, data).withReason(Reason.REPLY_UNPROVEN),
+                                    script.returned(data));
+                            script.advanceTime(Setup.SYN_SECONDS + 1);
+                            assertThat(script.path().halfOpenForDrain(TARGET)).isOne();
+                        })
+                        .counting(Reason.PICKED_UP, Reason.REPLY_UNPROVEN),
                 Row.of("during an upgrade, a listener that selects by hash still picks up connections", script -> {
                             ExpiryTimer.pauseExpiry(script, 30);
                             adopt(script, ACK);
@@ -130,6 +143,18 @@ final class MidStreamRows {
                     adopt(script, ACK);
                 })
                 .counting(Reason.FLOW_PENDING, Reason.PICKED_UP);
+    }
+
+    private static Row delaysDrainBriefly(String packet, int flags) {
+        return Row.of("a stray " + packet + " that the target ignores delays a drain by three seconds", script -> {
+                    adopt(script, flags);
+                    script.advanceTime(2.5);
+                    assertThat(script.path().halfOpenForDrain(TARGET)).isOne();
+                    script.advanceTime(1);
+                    assertThat(script.halfOpen(CLIENT, VIP, TCP)).isPresent();
+                    assertThat(script.path().halfOpenForDrain(TARGET)).isZero();
+                })
+                .counting(Reason.PICKED_UP);
     }
 
     private static void adopt(PacketScript script, int flags) {

@@ -1,7 +1,6 @@
 package io.weir.dataplane.flows;
 
 import io.weir.dataplane.abi.FlowAbi;
-import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.StoredFlow;
@@ -25,7 +24,7 @@ public final class HalfOpenTargets {
     /** The minimum pause after a scan, as a multiple of the scan's duration. */
     private static final int PAUSE_FACTOR = 10;
 
-    /** A drain waits this long for replies after the last datagram of a {@code :per-datagram} flow. */
+    /** How long a drain waits for the reply to a {@code :per-datagram} request, or to a packet of an unknown connection. */
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(3);
 
     /** How long a drain waits for a flow that is stuck sending its PROXY header. */
@@ -82,10 +81,7 @@ public final class HalfOpenTargets {
         Map<Place, Long> counts = new HashMap<>();
         long now = jiffiesClock.getAsLong();
         FlowTable.walkRecords(table, stored -> {
-            if (stored.state().isHalfOpen()
-                    && !stored.isClosed()
-                    && !isUnconfirmedDsrAdoption(stored)
-                    && !isIdle(stored, now)) {
+            if (stored.state().isHalfOpen() && !stored.isClosed() && delaysDrain(stored, now)) {
                 int target = stored.getInt(FlowAbi.Flow.TARGET);
                 counts.merge(new Place(stored.proxy(), target), 1L, Long::sum);
             }
@@ -94,21 +90,24 @@ public final class HalfOpenTargets {
         return counts;
     }
 
-    /** Whether a drain should stop waiting for this idle flow. */
-    private boolean isIdle(StoredFlow stored, long now) {
+    /** Whether this half-open flow is likely enough to be a live connection that a drain must wait for it. */
+    private boolean delaysDrain(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);
-        boolean hasHeader = stored.hasMode(FlowAbi.MODE_PROXY_V1 | FlowAbi.MODE_PROXY_V2);
-        return (stored.state() == FlowState.PER_DATAGRAM && idle > jiffies.of(REPLY_TIMEOUT))
-                // A failover while Weir is sending the PROXY header can leave a flow stuck for hours.
-                || (stored.state() == FlowState.SYN_RECEIVED && hasHeader && idle > jiffies.of(HEADER_TIMEOUT));
+        return switch (stored.state()) {
+            case PER_DATAGRAM -> idle <= jiffies.of(REPLY_TIMEOUT);
+            // A failover while Weir is sending the PROXY header can leave a flow stuck for hours.
+            case SYN_RECEIVED ->
+                !stored.hasMode(FlowAbi.MODE_PROXY_V1 | FlowAbi.MODE_PROXY_V2) || idle <= jiffies.of(HEADER_TIMEOUT);
+            // Any stray packet opens such a flow, for example a late RST. In direct server return, no reply can show
+            // that the connection exists, and the flow can stay half-open for hours.
+            case PICKED_UP, PICKED_UP_FIN ->
+                !stored.hasMode(FlowAbi.MODE_DSR) && (hasUnprovenReply(stored) || idle <= jiffies.of(REPLY_TIMEOUT));
+            default -> true;
+        };
     }
 
-    /**
-     * Whether Weir first saw this DSR connection in midstream, without a SYN. Such a flow can stay half-open for hours,
-     * which is too long for a target's drain to wait.
-     */
-    private static boolean isUnconfirmedDsrAdoption(StoredFlow stored) {
-        return (stored.state() == FlowState.PICKED_UP || stored.state() == FlowState.PICKED_UP_FIN)
-                && stored.hasMode(FlowAbi.MODE_DSR);
+    /** Whether a reply has arrived on an unexpected interface. Such a reply leaves the flow half-open. */
+    private static boolean hasUnprovenReply(StoredFlow stored) {
+        return (stored.get(FlowAbi.Flow.ANSWERED) & FlowAbi.ANSWERED_UNPROVEN) != 0;
     }
 }
