@@ -6,6 +6,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.StoredFlow;
+import io.weir.dataplane.flows.FlowTable;
+import io.weir.dataplane.host.MapSets;
 import io.weir.lab.Dnsmasq;
 import io.weir.lab.Host;
 import io.weir.lab.Lab;
@@ -223,6 +228,37 @@ final class Node {
                         .formatted(jcmd, processes.getLast().pid(), file("threads.txt")))
                 .lines()
                 .toList();
+    }
+
+    /**
+     * Describes the node's half-open flows, which can delay a drain although the admin API does not list them. Empty if
+     * the node runs a version with other maps.
+     */
+    List<String> halfOpenFlows() {
+        List<String> lines = new ArrayList<>();
+        try (MapSets.Opened maps = new MapSets(pinPath()).openCurrent()) {
+            if (maps.maps().containsKey(MapShape.FLOWS)) {
+                FlowTable.walkRecords(maps.map(MapShape.FLOWS), flow -> {
+                    if (flow.state().isHalfOpen()) {
+                        lines.add(describe(flow));
+                    }
+                    return true;
+                });
+            }
+        }
+        return lines;
+    }
+
+    private static String describe(StoredFlow flow) {
+        return "half-open flow %s > %s > %s: %s, mode %#x, flags %#x, answered %#x"
+                .formatted(
+                        flow.client(),
+                        flow.vip(),
+                        flow.target(),
+                        flow.state(),
+                        flow.get(FlowAbi.Flow.MODE),
+                        flow.get(FlowAbi.Flow.FLAGS),
+                        flow.get(FlowAbi.Flow.ANSWERED));
     }
 
     JsonNode get(String path) {

@@ -49,6 +49,7 @@ record Outcome(
                 lines.add(node + " " + node.get("cluster/status"));
                 lines.add(node + " " + node.get("drains"));
                 node.get("connections?limit=1000").path("connections").forEach(flow -> lines.add(node + " " + flow));
+                node.halfOpenFlows().forEach(flow -> lines.add(node + " " + flow));
             } catch (RuntimeException e) {
                 lines.add(node + " does not answer: " + e);
                 node.threadDump().forEach(line -> lines.add(node + " " + line));
