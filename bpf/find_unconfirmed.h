@@ -31,11 +31,14 @@ static __always_inline struct flow_entry *packet_key(struct scratch *scratch, en
  * Whether the client already has a direct connection to this target (bypassing the VIP) from the same source port. The
  * target cannot tell that connection from the new one. So this function also sets ANSWERED_DIRECT, which sends the
  * client's retransmitted SYN to another target.
+ *
+ * A flow stays in FLOW_SYN_SENT after an unproven SYN-ACK (flow/unproven.h). The target's data then belongs to the flow.
  */
 static __always_inline bool collides_with_direct(hook_context *context, struct packet *packet, struct flow_entry *entry)
 {
-	if (entry->flow.state != FLOW_SYN_SENT || packet->flags & PACKET_LATER_FRAGMENT ||
-	    packet->tcp_flags & (TCP_SYN | TCP_RST) || !is_direct_reply(context, packet))
+	if (entry->flow.state != FLOW_SYN_SENT || entry->flow.answered & ANSWERED_UNPROVEN ||
+	    packet->flags & PACKET_LATER_FRAGMENT || packet->tcp_flags & (TCP_SYN | TCP_RST) ||
+	    !is_direct_reply(context, packet))
 		return false;
 	if (!(entry->flow.answered & ANSWERED_DIRECT)) {
 		entry->flow.answered |= ANSWERED_DIRECT;

@@ -13,6 +13,7 @@
 #include "find_unconfirmed.h"
 #include "flow/confirm.h"
 #include "flow/retry.h"
+#include "flow/unproven.h"
 #include "mode/mode.h"
 #include "output/obstacle.h"
 #include "output/reverse_path.h"
@@ -60,19 +61,6 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 	if (reason)
 		report_failed_flow(entry, FAILURE_LIMITED, reason);
 	return reason ? refuse(scratch, reason) : STEP_CONFIRM;
-}
-
-/*
- * Handles a reply that did not arrive on the target's interface. The reply may be real, so the flow gets the long
- * established_timeout. The reply may also be forged, so the flow can still be evicted.
- */
-static __always_inline void note_unproven_reply(const struct packet *packet, struct flow_entry *entry)
-{
-	if (is_udp(packet) || packet->tcp_flags & TCP_RST || entry->flow.answered & ANSWERED_UNPROVEN)
-		return;
-	/* Leave the flow half-open, so that it can be evicted. Otherwise forged replies could fill the flow table. */
-	entry->flow.answered |= ANSWERED_UNPROVEN;
-	record_write(entry, HALF_OPEN);
 }
 
 __noinline enum step track_unconfirmed_reply(hook_context *context, struct scratch *scratch)

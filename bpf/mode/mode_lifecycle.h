@@ -4,6 +4,7 @@
 #define WEIR_MODE_MODE_LIFECYCLE_H
 
 #include "flow/retry.h"
+#include "flow/unproven.h"
 #include "mode/dsr.h"
 #include "mode/full_nat.h"
 #include "mode/mode_lookup.h"
@@ -286,6 +287,7 @@ __noinline bool mode_request_confirms(hook_context *context, struct packet *pack
 		return false;
 	if (is_dsr(&entry->flow) && !is_udp(packet))
 		return dsr_request_confirms(context, packet, entry, settings);
+	track_request_if_unproven(packet, entry);
 	return !splice_ignores(packet, &entry->flow, DIRECTION_FORWARD) && !full_nat_outlives_reset(packet, entry) &&
 	       nat_request_confirms(context, packet, entry, settings);
 }

@@ -41,16 +41,6 @@ final class MidStreamRows {
                 delaysDrainBriefly("RST", RST),
                 delaysDrainBriefly("ACK", ACK),
                 delaysDrainBriefly("FIN", FIN | ACK),
-                Row.of("a drain waits for a picked-up connection whose replies use an unexpected interface", script -> {
-                            adopt(script, ACK);
-                            Packet data = script.tcp(TARGET, CLIENT, ACK);
-                            script.expectSent(
-                                    script.inject(Side.CLIENTS, data).withReason(Reason.REPLY_UNPROVEN),
-                                    script.returned(data));
-                            script.advanceTime(Setup.SYN_SECONDS + 1);
-                            assertThat(script.path().halfOpenForDrain(TARGET)).isOne();
-                        })
-                        .counting(Reason.PICKED_UP, Reason.REPLY_UNPROVEN),
                 Row.of("during an upgrade, a listener that selects by hash still picks up connections", script -> {
                             ExpiryTimer.pauseExpiry(script, 30);
                             adopt(script, ACK);

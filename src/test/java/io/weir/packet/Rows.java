@@ -20,6 +20,7 @@ final class Rows {
                         FullTableRows.all(),
                         UnavailableTargetRows.all(),
                         MidStreamRows.all(),
+                        UnprovenReplyRows.all(),
                         ForwardRows.all(),
                         LinkLocalRows.all(),
                         UdpRows.all(),

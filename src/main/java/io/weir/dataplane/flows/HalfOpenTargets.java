@@ -1,6 +1,7 @@
 package io.weir.dataplane.flows;
 
 import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.StoredFlow;
@@ -27,8 +28,8 @@ public final class HalfOpenTargets {
     /** How long a drain waits for the reply to a {@code :per-datagram} request, or to a packet of an unknown connection. */
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(3);
 
-    /** How long a drain waits for a flow that is stuck sending its PROXY header. */
-    private static final Duration HEADER_TIMEOUT = Duration.ofSeconds(30);
+    /** How long a drain waits for a silent flow whose connection is stuck in its handshake, or is closing. */
+    private static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 
     private final BpfMap table;
     private final Jiffies jiffies;
@@ -92,22 +93,33 @@ public final class HalfOpenTargets {
 
     /** Whether this half-open flow is likely enough to be a live connection that a drain must wait for it. */
     private boolean delaysDrain(StoredFlow stored, long now) {
+        FlowState state = stored.state();
+        boolean isPickedUp = state == FlowState.PICKED_UP || state == FlowState.PICKED_UP_FIN;
+        // Any stray packet opens a picked-up flow, for example a late RST. In direct server return, no reply can show
+        // that the connection exists, and the flow can stay half-open for hours.
+        if (isPickedUp && stored.hasMode(FlowAbi.MODE_DSR)) {
+            return false;
+        }
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);
+        if (state == FlowState.PER_DATAGRAM || (isPickedUp && !hasAnswerBit(stored, FlowAbi.ANSWERED_UNPROVEN))) {
+            return idle <= jiffies.of(REPLY_TIMEOUT);
+        }
+        return !mayHaveEnded(stored) || idle <= jiffies.of(STALL_TIMEOUT);
+    }
+
+    /** Whether the flow's connection may be over, although the flow stays in the table until its idle timeout. */
+    private static boolean mayHaveEnded(StoredFlow stored) {
+        boolean isUnprovenAndNotOpen = hasAnswerBit(stored, FlowAbi.ANSWERED_AWAITS_ACK | FlowAbi.ANSWERED_CLOSING);
         return switch (stored.state()) {
-            case PER_DATAGRAM -> idle <= jiffies.of(REPLY_TIMEOUT);
-            // A failover while Weir is sending the PROXY header can leave a flow stuck for hours.
-            case SYN_RECEIVED ->
-                !stored.hasMode(FlowAbi.MODE_PROXY_V1 | FlowAbi.MODE_PROXY_V2) || idle <= jiffies.of(HEADER_TIMEOUT);
-            // Any stray packet opens such a flow, for example a late RST. In direct server return, no reply can show
-            // that the connection exists, and the flow can stay half-open for hours.
-            case PICKED_UP, PICKED_UP_FIN ->
-                !stored.hasMode(FlowAbi.MODE_DSR) && (hasUnprovenReply(stored) || idle <= jiffies.of(REPLY_TIMEOUT));
-            default -> true;
+            // A failover while Weir is sending the PROXY header can leave the flow stuck.
+            case SYN_RECEIVED -> isUnprovenAndNotOpen || stored.hasMode(FlowAbi.MODE_PROXY_V1 | FlowAbi.MODE_PROXY_V2);
+            case SYN_SENT, PICKED_UP -> isUnprovenAndNotOpen;
+            case PICKED_UP_FIN -> true;
+            default -> false;
         };
     }
 
-    /** Whether a reply has arrived on an unexpected interface. Such a reply leaves the flow half-open. */
-    private static boolean hasUnprovenReply(StoredFlow stored) {
-        return (stored.get(FlowAbi.Flow.ANSWERED) & FlowAbi.ANSWERED_UNPROVEN) != 0;
+    private static boolean hasAnswerBit(StoredFlow stored, int anyOfBits) {
+        return (stored.get(FlowAbi.Flow.ANSWERED) & anyOfBits) != 0;
     }
 }

@@ -61,6 +61,7 @@ final class FlowSetupModel {
             return null;
         }
         if (halfOpen.state == State.SYN_SENT
+                && !halfOpen.unproven
                 && !packet.isLaterFragment
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payloadLength(packet) != 0) {
