@@ -126,7 +126,8 @@ static __always_inline bool refuses_opening(hook_context *context, const struct 
 	const struct icmp_header *icmp = packet_at(context, scratch->packet.transport, sizeof(*icmp));
 
 	if (!icmp || scratch->rewrite.direction != DIRECTION_REPLY ||
-	    !is_in(STATE(FLOW_SYN_SENT) | STATE(FLOW_UDP_NEW) | PER_DATAGRAM, scratch->entry.flow.state))
+	    !is_in(STATE(FLOW_SYN_SENT) | STATE(FLOW_UDP_NEW) | PER_DATAGRAM, scratch->entry.flow.state) ||
+	    has_unproven_handshake(&scratch->entry.flow))
 		return false;
 	return scratch->packet.family == FAMILY_V4 ?
 		       icmp->type == ICMP_DESTINATION_UNREACHABLE && icmp->code != ICMP_FRAGMENTATION_NEEDED :

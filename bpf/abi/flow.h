@@ -227,8 +227,8 @@ _Static_assert(__builtin_offsetof(struct flow, family) == __builtin_offsetof(str
 #define ANSWERED_REFUSED 16 /* the target has refused the SYN, so a retransmitted SYN goes to another target */
 #define ANSWERED_DELIVERED 32 /* SNI routing: the target has acknowledged the PROXY header */
 /*
- * A NAT or full NAT flow with ANSWERED_UNPROVEN stays half-open until the idle timeout, even after its connection has
- * ended. These two bits show that a drain need not wait so long. They have no effect on forwarding.
+ * A NAT or full NAT flow with ANSWERED_UNPROVEN stays half-open until the idle timeout. These two bits follow its
+ * connection instead; see flow/unproven.h. Older versions do not set them, so a flow without them counts as open.
  */
 #define ANSWERED_AWAITS_ACK 64 /* the client has not answered the SYN-ACK yet */
 #define ANSWERED_CLOSING 128   /* the client has sent a FIN, or either end an RST */

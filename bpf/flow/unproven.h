@@ -4,8 +4,8 @@
  * flow gets the long established_timeout. The reply may also be forged, so the flow stays half-open and can be evicted.
  * Otherwise forged replies could fill the flow table.
  *
- * No FIN ends such a flow, so these functions also record whether its connection may be over. A drain uses that; see
- * HalfOpenTargets in Java.
+ * The flow's state does not follow the connection, so these functions record whether the handshake is over, and whether
+ * the connection is closing. Retries need that, and so do drains (HalfOpenTargets in Java).
  */
 #ifndef WEIR_FLOW_UNPROVEN_H
 #define WEIR_FLOW_UNPROVEN_H
@@ -24,6 +24,13 @@ static __always_inline void store_answered(struct flow_entry *entry, __u8 answer
 static __always_inline bool is_unproven(const struct flow *flow)
 {
 	return flow->answered & ANSWERED_UNPROVEN && is_in(IN_HANDSHAKE | PICKED_UP, flow->state);
+}
+
+/* Whether the flow's handshake is over, although unproven replies keep the flow in FLOW_SYN_SENT. */
+static __always_inline bool has_unproven_handshake(const struct flow *flow)
+{
+	return (flow->answered & (ANSWERED_UNPROVEN | ANSWERED_AWAITS_ACK)) == ANSWERED_UNPROVEN &&
+	       !(flow->mode & MODE_DSR);
 }
 
 /* Handles a reply that did not arrive on the target's interface. */

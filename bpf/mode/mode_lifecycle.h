@@ -147,7 +147,7 @@ __noinline bool mode_accepts_proof(hook_context *context, struct packet *packet)
  */
 static __always_inline bool mode_may_repeat_syn(const struct flow *flow)
 {
-	return retries_of(flow) && !is_spliced(flow);
+	return retries_of(flow) && !is_spliced(flow) && !has_unproven_handshake(flow);
 }
 
 /* Whether the flow's client address and port are replaced with an address and port of this host. */

@@ -296,4 +296,13 @@ final class IcmpRows {
                 to,
                 new Transport.Icmp(script.family(), script.isV4() ? 3 : 2, script.isV4() ? 4 : 0, NEXT_HOP_MTU, quote));
     }
+
+    static Packet portUnreachable(Role from, Role to, Packet quoted) {
+        boolean v4 = quoted.family() == Family.V4;
+        return Packet.between(
+                quoted.family(),
+                from,
+                to,
+                new Transport.Icmp(quoted.family(), v4 ? 3 : 1, v4 ? 3 : 4, 0, quoted.ipBytes()));
+    }
 }

@@ -12,7 +12,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.model.Cidr;
-import io.weir.model.IpAddress.Family;
 import io.weir.packet.ClientSocket.Mode;
 import io.weir.packet.Tables.State;
 import io.weir.stats.Reason;
@@ -293,19 +292,11 @@ final class PerDatagramRows {
                     for (Role target : List.of(TARGET, OTHER_TARGET)) {
                         Packet quoted =
                                 socket.forwarded(socket.datagram(), target).withTtl(64);
-                        script.fromTarget(portUnreachable(target, mode == Mode.NAT ? CLIENT : Modes.HOST, quoted))
-                                .sent(portUnreachable(VIP, CLIENT, socket.datagram())
+                        script.fromTarget(IcmpRows.portUnreachable(
+                                        target, mode == Mode.NAT ? CLIENT : Modes.HOST, quoted))
+                                .sent(IcmpRows.portUnreachable(VIP, CLIENT, socket.datagram())
                                         .routed(Side.CLIENTS, CLIENT));
                     }
                 }));
-    }
-
-    private static Packet portUnreachable(Role from, Role to, Packet quoted) {
-        boolean v4 = quoted.family() == Family.V4;
-        return Packet.between(
-                quoted.family(),
-                from,
-                to,
-                new Transport.Icmp(quoted.family(), v4 ? 3 : 1, v4 ? 3 : 4, 0, quoted.ipBytes()));
     }
 }

@@ -10,18 +10,19 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.TCP;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.packet.Counters.Count;
 import io.weir.stats.Reason;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Test cases for how long a drain waits for a connection whose replies arrive on an unexpected interface. */
+/** Test cases for drains and retries of a connection whose replies arrive on an unexpected interface. */
 final class UnprovenReplyRows {
 
     private UnprovenReplyRows() {}
 
     static List<Row> all() {
-        return Stream.of(inMode(false), inMode(true), natOnly())
+        return Stream.of(inMode(false), inMode(true), natOnly(), retries())
                 .flatMap(List::stream)
                 .toList();
     }
@@ -73,6 +74,31 @@ final class UnprovenReplyRows {
                         .counting(Reason.PICKED_UP, Reason.REPLY_UNPROVEN),
                 pickedUpAndClosed("FIN", FIN | ACK),
                 pickedUpAndClosed("RST", RST));
+    }
+
+    private static List<Row> retries() {
+        return List.of(
+                withRetries("an ICMP error", script -> {
+                    Packet data = script.tcp(CLIENT, VIP, ACK);
+                    script.fromTarget(IcmpRows.portUnreachable(TARGET, CLIENT, data.withDestination(TARGET)))
+                            .sent(IcmpRows.portUnreachable(VIP, CLIENT, data).routed(Side.CLIENTS, CLIENT));
+                    new Connection(script, false).sendData();
+                }),
+                withRetries("an RST on the expected interface", script -> {
+                    Packet reset = script.tcp(TARGET, CLIENT, RST);
+                    script.fromTarget(reset).counting(Count.HANDSHAKE_RESETS).sent(script.returned(reset));
+                }));
+    }
+
+    private static Row withRetries(String packet, Consumer<PacketScript> test) {
+        return Row.of("after a handshake with an unproven SYN-ACK, " + packet + " causes no retry", script -> {
+                    RetryRows.sendFirstSyn(script, Pooling.NONE.withRetries(1));
+                    Connection connection = new Connection(script, false);
+                    connection.sendUnproven(script.synAck(TARGET, CLIENT));
+                    connection.sendRequest(ACK);
+                    test.accept(script);
+                })
+                .counting(Reason.REPLY_UNPROVEN);
     }
 
     private static Row pickedUpAndClosed(String name, int flags) {
