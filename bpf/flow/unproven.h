@@ -54,12 +54,16 @@ static __always_inline void track_request_if_unproven(const struct packet *packe
 
 	if (!is_unproven(&entry->flow))
 		return;
-	if (packet->tcp_flags & TCP_SYN) /* in NAT, a new connection from the same port reuses the flow */
+	if (packet->tcp_flags & TCP_SYN) {
+		/* In NAT, a new connection from the same port reuses the flow. */
+		if (is_syn(packet) && has_unproven_handshake(&entry->flow))
+			count_flow_handshake(&entry->flow, HANDSHAKE_STARTED);
 		answered = (answered & ~ANSWERED_CLOSING) | ANSWERED_AWAITS_ACK;
-	else if (packet->tcp_flags & (TCP_FIN | TCP_RST))
+	} else if (packet->tcp_flags & (TCP_FIN | TCP_RST)) {
 		answered |= ANSWERED_CLOSING;
-	else
+	} else {
 		answered &= ~ANSWERED_AWAITS_ACK;
+	}
 	store_answered(entry, answered);
 }
 

@@ -9,6 +9,7 @@
 
 #include "flow/failure.h"
 #include "flow/handshake.h"
+#include "flow/unproven.h"
 #include "packet/rewrite.h"
 
 /* Whether this target's replies could reach this client without source NAT. */
@@ -114,7 +115,7 @@ static __always_inline bool nat_reply_changes_state(const struct packet *packet,
 
 static __always_inline void note_refusal(struct flow_entry *entry)
 {
-	if (is_in(IN_HANDSHAKE, entry->flow.state)) {
+	if (is_in(IN_HANDSHAKE, entry->flow.state) && !has_unproven_handshake(&entry->flow)) {
 		count_flow_handshake(&entry->flow, HANDSHAKE_REFUSED);
 		report_failed_flow(entry, FAILURE_REFUSED, REASON_NONE);
 	}

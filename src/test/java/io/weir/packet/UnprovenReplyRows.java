@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Test cases for drains and retries of a connection whose replies arrive on an unexpected interface. */
+/** Test cases for drains, retries and counts of a connection whose replies arrive on an unexpected interface. */
 final class UnprovenReplyRows {
 
     private UnprovenReplyRows() {}
@@ -61,8 +61,11 @@ final class UnprovenReplyRows {
         return List.of(
                 row(false, "waits for a new connection from the port of a closed one", connection -> {
                     PacketScript script = connection.script();
+                    connection.sendRequest(ACK);
                     connection.sendRequest(FIN | ACK);
-                    script.sendRequest(script.syn(CLIENT, VIP));
+                    Packet syn = script.syn(CLIENT, VIP);
+                    script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
+                    script.sendRequest(syn); // a retransmission is not counted
                     connection.sendUnproven(script.synAck(TARGET, CLIENT));
                     connection.sendRequest(ACK);
                     assertDrainKeepsWaiting(script);
@@ -72,6 +75,14 @@ final class UnprovenReplyRows {
                             assertDrainKeepsWaiting(script);
                         })
                         .counting(Reason.PICKED_UP, Reason.REPLY_UNPROVEN),
+                Row.of("after an unproven SYN-ACK, an RST before the client's ACK counts as a refusal", script -> {
+                            HandshakeRows.startUnverifiedHandshake(script);
+                            Packet reset = script.tcp(TARGET, CLIENT, RST);
+                            script.fromTarget(reset)
+                                    .counting(Count.HANDSHAKE_RESETS)
+                                    .sent(script.returned(reset));
+                        })
+                        .counting(Reason.REPLY_UNPROVEN),
                 pickedUpAndClosed("FIN", FIN | ACK),
                 pickedUpAndClosed("RST", RST));
     }
@@ -86,12 +97,12 @@ final class UnprovenReplyRows {
                 }),
                 withRetries("an RST on the expected interface", script -> {
                     Packet reset = script.tcp(TARGET, CLIENT, RST);
-                    script.fromTarget(reset).counting(Count.HANDSHAKE_RESETS).sent(script.returned(reset));
+                    script.fromTarget(reset).sent(script.returned(reset));
                 }));
     }
 
     private static Row withRetries(String packet, Consumer<PacketScript> test) {
-        return Row.of("after a handshake with an unproven SYN-ACK, " + packet + " causes no retry", script -> {
+        return Row.of("after a handshake with an unproven SYN-ACK, " + packet + " is no refusal", script -> {
                     RetryRows.sendFirstSyn(script, Pooling.NONE.withRetries(1));
                     Connection connection = new Connection(script, false);
                     connection.sendUnproven(script.synAck(TARGET, CLIENT));

@@ -43,6 +43,8 @@ final class Flow {
     int acknowledgment;
     /** True if a reply arrived on an unexpected interface, and so may be spoofed. */
     boolean unproven;
+    /** Whether the client has yet to complete the handshake of an {@link #unproven} flow. */
+    boolean awaitsAck;
     /** Whether the client also has a direct connection to the target, bypassing Weir, from the same port. */
     boolean hasDirectConnection;
     /** Whether this ended flow has a successor. The record keeps its slot, but no longer belongs to a client port. */
@@ -75,6 +77,14 @@ final class Flow {
 
     boolean hasClient(IpAddress client, int clientPort, int protocol) {
         return key.source().equals(client) && key.sourcePort() == clientPort && key.protocol() == protocol;
+    }
+
+    boolean isInHandshake() {
+        return state == State.SYN_SENT || state == State.SYN_RECEIVED;
+    }
+
+    boolean hasUnprovenHandshake() {
+        return unproven && !awaitsAck;
     }
 
     boolean isIn(Set<State> states) {

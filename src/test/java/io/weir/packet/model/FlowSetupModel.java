@@ -118,8 +118,7 @@ final class FlowSetupModel {
         if (halfOpen == null || isPickedUp(halfOpen)) {
             return false;
         }
-        boolean isHandshake = halfOpen.state == State.SYN_SENT || halfOpen.state == State.SYN_RECEIVED;
-        return !isHandshake
+        return !halfOpen.isInHandshake()
                 || (packet.tcpFlags & RST) != 0
                 || (halfOpen.state == State.SYN_RECEIVED && completesHandshake(packet, halfOpen));
     }
@@ -135,7 +134,10 @@ final class FlowSetupModel {
     /** Whether a reply passes the reverse path check and establishes the half-open flow. */
     private boolean replyConfirms(Hook hook, Side side, ParsedPacket packet, Flow halfOpen) {
         boolean proven = output.isFromTarget(hook, side, packet);
-        halfOpen.unproven |= !proven && packet.protocol == TCP && (packet.tcpFlags & RST) == 0;
+        if (!proven && !halfOpen.unproven && packet.protocol == TCP && (packet.tcpFlags & RST) == 0) {
+            halfOpen.unproven = true;
+            halfOpen.awaitsAck = halfOpen.isInHandshake();
+        }
         // The egress hook needs the flow to translate an RST that the kernel forwards.
         boolean mustKeepFlow = (packet.tcpFlags & RST) != 0 && isLeftToEgress(hook, side, packet, halfOpen);
         return proven && !mustKeepFlow && targetConfirms(packet, halfOpen);
@@ -335,8 +337,15 @@ final class FlowSetupModel {
         if (packet.protocol == UDP) {
             return halfOpen.state != State.UDP_NEW || state.isOneSecondOld(halfOpen);
         }
+        if (halfOpen.unproven && (halfOpen.isInHandshake() || isPickedUp(halfOpen))) {
+            if (isPureSyn(packet) && halfOpen.hasUnprovenHandshake()) {
+                state.count(halfOpen.target, Count.SYNS, 1);
+            }
+            boolean closes = (packet.tcpFlags & (FIN | RST)) != 0;
+            halfOpen.awaitsAck = (packet.tcpFlags & SYN) != 0 || closes && halfOpen.awaitsAck;
+        }
         if ((packet.tcpFlags & RST) != 0) {
-            if (halfOpen.state == State.SYN_SENT || halfOpen.state == State.SYN_RECEIVED) {
+            if (halfOpen.isInHandshake()) {
                 state.remove(halfOpen);
             }
             return false;
@@ -365,7 +374,7 @@ final class FlowSetupModel {
             return false;
         }
         if ((packet.tcpFlags & RST) != 0) {
-            if (halfOpen.state == State.SYN_SENT || halfOpen.state == State.SYN_RECEIVED) {
+            if (halfOpen.isInHandshake() && !halfOpen.hasUnprovenHandshake()) {
                 state.count(halfOpen.target, Count.HANDSHAKE_RESETS, 1);
             }
             state.remove(halfOpen);
