@@ -41,6 +41,22 @@ class VipMovesTest {
     }
 
     @Test
+    void a_node_that_gained_the_vip_while_it_was_stopped_takes_over_connections_after_its_start() {
+        nodes.restart(newMaster, true);
+        setAddresses(newMaster, VIP);
+        nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));
+        assertThat(newMaster.tables.own).containsOnlyKeys(LockstepCluster.key(0), LockstepCluster.key(1));
+    }
+
+    @Test
+    void a_restarted_backup_takes_over_no_connections() {
+        nodes.restart(newMaster, true);
+        setAddresses(newMaster, IpAddress.parse("192.0.2.81"));
+        nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));
+        assertThat(newMaster.tables.count()).isZero();
+    }
+
+    @Test
     void a_node_that_has_the_vip_only_briefly_takes_over_no_connections() {
         setAddresses(newMaster, VIP);
         setAddresses(newMaster, IpAddress.parse("192.0.2.81"));
