@@ -9,6 +9,7 @@
 #ifndef WEIR_FIND_UNCONFIRMED_H
 #define WEIR_FIND_UNCONFIRMED_H
 
+#include "announced_address.h"
 #include "deleted.h"
 #include "endpoint.h"
 #include "flow/direct.h"
@@ -223,7 +224,9 @@ __noinline enum step find_unconfirmed_request(hook_context *context, struct scra
 	packet = &scratch->packet;
 	if (packet->tcp_flags & TCP_RST && mode_accepts_proof(context, &scratch->packet))
 		return refuse(scratch, REASON_SYN_CHALLENGED);
-	service = listener_find(packet);
+	service = listener_match(packet);
+	if (excludes_destination(service, packet) && !learn_announced_address(context, &scratch->packet))
+		service = NULL;
 	if (bypasses_listener(context, &scratch->packet, service))
 		return refuse(scratch, REASON_LOCAL_TARGET);
 	entry = packet_key(scratch, DIRECTION_FORWARD);

@@ -20,34 +20,9 @@
 #define WEIR_TWO_MASTERS_H
 
 #include "packet/interface.h"
-#include "packet/parse.h"
+#include "packet/neighbour.h"
 
 #define ANNOUNCEMENT_SECONDS 60 /* another host's announcement of an address is ignored after this time */
-
-#define ARP_REQUEST bpf_htons(1)
-#define NEIGHBOUR_SOLICITATION 135
-#define NEIGHBOUR_ADVERTISEMENT 136
-#define NEIGHBOUR_HOP_LIMIT 255 /* proves that the message comes from this link (RFC 4861 section 7.1) */
-#define NEIGHBOUR_OVERRIDE bpf_htonl(1 << 29) /* without this flag, neighbours keep their cached MAC */
-
-/* An ARP message for IPv4 on Ethernet (RFC 826). */
-struct arp_message {
-	__be16 hardware;
-	__be16 protocol;
-	__u8 hardware_length;
-	__u8 protocol_length;
-	__be16 operation;
-	__u8 sender_mac[ETH_ALEN];
-	__be32 sender;
-	__u8 target_mac[ETH_ALEN];
-	__be32 target;
-} __attribute__((packed));
-
-/* The start of a neighbour solicitation or advertisement (RFC 4861 section 4). */
-struct neighbour_message {
-	struct icmp_header icmp;
-	__be32 target[4];
-};
 
 enum resolution {
 	RESOLUTION_NONE,
@@ -57,9 +32,9 @@ enum resolution {
 
 static __always_inline enum resolution read_arp(hook_context *context, struct own_address *address)
 {
-	const struct arp_message *arp = packet_at(context, ETH_HLEN, sizeof(*arp));
+	const struct arp_message *arp = arp_message_of(context);
 
-	if (!arp || arp->protocol != bpf_htons(ETH_P_IP) || arp->hardware_length != ETH_ALEN)
+	if (!arp)
 		return RESOLUTION_NONE;
 	address->family = FAMILY_V4;
 	address->address[0] = arp->target;
@@ -71,11 +46,10 @@ static __always_inline enum resolution read_arp(hook_context *context, struct ow
 static __always_inline enum resolution read_neighbour_discovery(hook_context *context, const struct packet *packet,
 								struct own_address *address)
 {
-	const struct neighbour_message *message = packet_at(context, packet->transport, sizeof(*message));
+	const struct neighbour_message *message = neighbour_message_of(context, packet);
 	const __be32 unspecified[4] = {};
 
-	if (!message || packet->family != FAMILY_V6 || packet->key.protocol != IPPROTO_ICMPV6 ||
-	    packet->ttl != NEIGHBOUR_HOP_LIMIT || is_fragment(packet) || same_address(packet->key.source, unspecified))
+	if (!message || same_address(packet->key.source, unspecified))
 		return RESOLUTION_NONE;
 	address->family = FAMILY_V6;
 	__builtin_memcpy(address->address, message->target, sizeof(address->address));

@@ -7,6 +7,7 @@
  * pipelines of both hooks. weir_egress only marks its packet as outgoing and tail-calls weir_ingress, because a TC
  * program cannot find out at which hook it runs.
  */
+#include "announced_address.h"
 #include "balance.h"
 #include "explain.h"
 #include "flow/late_replica.h"
@@ -116,9 +117,12 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	if (step != STEP_REFUSE)
 		/* TC_ACT_UNSPEC lets the next TC program on this interface see the packet. */
 		return TC_ACT_UNSPEC;
-	if ((scratch->reason == REASON_NOT_IP || scratch->reason == REASON_PROTOCOL) &&
-	    is_left_to_other_master(context, &scratch->packet))
-		return drop(REASON_OTHER_MASTER);
+	if (scratch->reason == REASON_NOT_IP || scratch->reason == REASON_PROTOCOL) {
+		if (egress)
+			note_announced_address(context, &scratch->packet);
+		if (is_left_to_other_master(context, &scratch->packet))
+			return drop(REASON_OTHER_MASTER);
+	}
 	/*
 	 * Keep one client's tiny path MTU from slowing down other clients. A target caches one MTU per address, and in
 	 * full NAT many clients share an address. So if the MTU is below SHARED_MTU_MIN, drop the oversized reply

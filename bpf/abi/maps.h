@@ -169,7 +169,7 @@ struct {
 
 /*
  * If two VRRP masters claim one IP address, only one should answer ARP and NDP requests. This map holds the timestamps
- * (in jiffies) that two_masters.h uses to choose between them.
+ * (in jiffies) that two_masters.h uses to choose between them. It also lists the addresses that this host announced.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);

@@ -69,9 +69,10 @@ WEIR_ASSERT_SIZE(struct own_address, 20);
  * The key of the map "announcements", which decides who answers ARP and NDP requests during a VRRP split brain. See
  * two_masters.h.
  *
- * The map's value is a timestamp. There are two kinds of entries:
+ * The map's value is a timestamp. There are three kinds of entries:
  * - An entry with a zero MAC records the other master's announcement of the address.
  * - An entry with a neighbour's MAC records a request from that neighbour that this host ignored.
+ * - An entry with interface 0 records this host's own announcement; see announced_address.h.
  */
 struct announcement_key {
 	struct own_address address;

@@ -177,8 +177,10 @@ __noinline __u32 interface_listener_flags(__be16 port, __u8 protocol)
  *
  * A packet with a VLAN tag matches only by VIP, because it belongs to a VLAN device rather than to the interface that
  * received it.
+ *
+ * This function ignores :address :local, so most callers need listener_find() instead.
  */
-static __always_inline struct service *listener_find(const struct packet *packet)
+static __always_inline struct service *listener_match(const struct packet *packet)
 {
 	struct {
 		__u32 pad; /* aligns key.listener to 8 bytes */
@@ -193,10 +195,22 @@ static __always_inline struct service *listener_find(const struct packet *packet
 	if (service || packet->flags & PACKET_VLAN)
 		return service;
 	listener_key_set(&padded.key.listener, packet, (__be32[4]){}, FAMILY_ANY, bond_of(packet->interface));
-	service = listener_lookup(&padded.key);
-	if (service && service->flags & SERVICE_LOCAL && !is_for_own_address((struct packet *)packet, service->flags))
-		return NULL;
-	return service;
+	return listener_lookup(&padded.key);
+}
+
+/* Whether the listener has :address :local, and the packet's destination is not known as an address of this host. */
+static __always_inline bool excludes_destination(const struct service *service, const struct packet *packet)
+{
+	return service && service->flags & SERVICE_LOCAL &&
+	       !is_for_own_address((struct packet *)packet, service->flags);
+}
+
+/* Returns the listener that serves a packet, or NULL. */
+static __always_inline struct service *listener_find(const struct packet *packet)
+{
+	struct service *service = listener_match(packet);
+
+	return excludes_destination(service, packet) ? NULL : service;
 }
 
 #endif

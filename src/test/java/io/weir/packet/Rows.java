@@ -27,6 +27,7 @@ final class Rows {
                         PromotionRows.all(),
                         EndpointRows.all(),
                         TwoMastersRows.all(),
+                        AnnouncedAddressRows.all(),
                         LateReplicaRows.all(),
                         SharedPortRows.all(),
                         DirectConnectionRows.all(),

@@ -198,11 +198,12 @@ final class TwoMastersRows {
                 .toList();
     }
 
-    private static Reason passedReason(Family family) {
+    static Reason passedReason(Family family) {
         return family == Family.V4 ? Reason.NOT_IP : Reason.PROTOCOL;
     }
 
-    private record Link(PacketScript script, Side side) {
+    /** Builds and injects the ARP or neighbour discovery messages of one interface. */
+    record Link(PacketScript script, Side side) {
 
         void setClustered(boolean clustered) {
             try (SettingsTable settings =
