@@ -146,6 +146,8 @@ enum Feature {
     REUSED_PORTS(Kind.NEWER_OPTION),
     /** See {@link QuickFailback}. */
     QUICK_FAILBACK(Kind.NEWER_EVENT),
+    /** The VIPs move to a node whose Weir process is stopped. */
+    FAILOVER_TO_STOPPED(Kind.NEWER_EVENT),
 
     /** Rate limits that the traffic stays below. New connections then take other branches of the data path. */
     RATE_LIMITS(Kind.NEWER_SITE);
@@ -271,6 +273,7 @@ enum Feature {
             case SLOW_ADDRESS_HOOK -> List.of(PER_DATAGRAM);
             case UNREPLICATED_FAILOVER -> List.of(BGP); // the event needs NAT, which conflicts with BGP
             case QUICK_FAILBACK -> List.of(BGP); // the event needs a single master
+            case FAILOVER_TO_STOPPED -> List.of(BGP, ADDRESS_HOOK); // both need the process to attract the traffic
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);
             case PROXY_V1 -> List.of(PROXY_V2);

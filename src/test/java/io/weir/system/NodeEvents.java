@@ -69,6 +69,21 @@ record NodeEvents(Site site, History history) {
         });
     }
 
+    /** Moves the VIPs to the backup while its process is stopped. The backup's data path must serve them on its own. */
+    void failOverToStoppedNode() {
+        Node master = site.steering.activeNode();
+        Node backup = site.nodes.get(1 - master.index);
+        history.log("stop " + backup + ", and move the VIPs there");
+        history.during(Rule.MOVING, _ -> true, () -> {
+            backup.stop();
+            site.steering.leave(master);
+        });
+        ScenarioRunner.letTrafficRun();
+        history.log("start " + backup);
+        backup.startAndAwait();
+        site.awaitSync();
+    }
+
     private void join(Node node) {
         history.during(Rule.MOVING, _ -> site.steering.usesAllNodes(), () -> site.steering.join(node));
     }

@@ -65,7 +65,11 @@ record Scenario(
         if (services.stream().anyMatch(UnreplicatedFailover::appliesTo)) {
             scenario = scenario.withEvents(List.of(Feature.UNREPLICATED_FAILOVER), random);
         }
-        return scenario.has(Feature.BGP) ? scenario : scenario.withOptionalEvent(Feature.QUICK_FAILBACK);
+        if (scenario.has(Feature.BGP)) {
+            return scenario;
+        }
+        scenario = scenario.withOptionalEvent(Feature.QUICK_FAILBACK);
+        return scenario.has(Feature.ADDRESS_HOOK) ? scenario : scenario.withOptionalEvent(Feature.FAILOVER_TO_STOPPED);
     }
 
     /**

@@ -203,6 +203,7 @@ final class ScenarioRunner {
             case DRAIN_FAILOVER -> serverEvents.drainDuringFailover();
             case UNREPLICATED_FAILOVER -> new UnreplicatedFailover(site, traffic).run();
             case QUICK_FAILBACK -> new QuickFailback(site, traffic).run();
+            case FAILOVER_TO_STOPPED -> nodeEvents.failOverToStoppedNode();
             case SERVER_DIES, SERVER_STOPS_LISTENING -> serverEvents.fail(event == Feature.SERVER_DIES);
             case FORCE_UNHEALTHY -> serverEvents.forceUnhealthy();
             case DELETE_CONNECTIONS -> serverEvents.deleteConnections();
