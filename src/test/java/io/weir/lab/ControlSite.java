@@ -59,7 +59,7 @@ final class ControlSite implements AutoCloseable {
 
     /** Starts the node, and waits until it forwards packets. */
     void startNode(String config) {
-        node = weir.launchInOwnSession(config);
+        node = weir.launch(config);
         node.awaitLine(line -> line.contains(" ready: "));
     }
 

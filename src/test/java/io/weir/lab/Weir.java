@@ -160,15 +160,6 @@ final class Weir {
         return start(List.of(), "run", "-c", configFile.toString());
     }
 
-    /**
-     * Like {@link #launch(String)}, but in a new session. Linux divides CPU time among sessions. In the session of all
-     * tests, a starting node gets very little time while the system test runs its nodes in their own sessions.
-     */
-    Program launchInOwnSession(String text) {
-        writeConfig(text);
-        return start(List.of("setsid"), "run", "-c", configFile.toString());
-    }
-
     /** Starts the node with the file from {@link #writeConfig}. The node's only DNS server is 127.0.0.1. */
     Program launchWithLocalDns() {
         String mount =

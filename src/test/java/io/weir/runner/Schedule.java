@@ -20,7 +20,7 @@ final class Schedule {
      * CPU-heavy.
      */
     private static final List<String> SLOWEST =
-            List.of("SystemTest", "OldestKernelTest", "SharedNodeTest", "TakeoverTest", "TwoArmTest");
+            List.of("OldestKernelTest", "SharedNodeTest", "TakeoverTest", "TwoArmTest");
 
     private final Deque<Class<?>> queue = new ArrayDeque<>();
     private final Deque<Class<?>> alone = new ArrayDeque<>();

@@ -60,10 +60,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs a few random scenarios with fixed seeds. Use {@code ./weir system-test} to run more scenarios. */
+/**
+ * Runs a few random scenarios with fixed seeds. Use {@code ./weir system-test} to run more scenarios.
+ *
+ * <p>This class runs alone. Each of its nodes has its own session, and Linux divides CPU time equally among sessions,
+ * so a lab test that ran at the same time would get about a tenth of the CPU time.
+ */
 @LabTest
+@Tag("alone")
 class SystemTest {
 
     private static final Path ROOT = Path.of(System.getProperty("weir.root", "."));
