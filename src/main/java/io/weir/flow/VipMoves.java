@@ -42,9 +42,8 @@ final class VipMoves {
 
     /** Updates this host's addresses. Each added or removed address is treated as a VIP that has moved. */
     void update(Set<IpAddress> current, long now) {
-        // A VIP may have arrived while the process was stopped. So after a restart with replicas, all addresses count
-        // as
-        // new. A node without replicas skips that, because the scan for flows to claim would slow down its first copy.
+        // A VIP may have arrived while the process was stopped, so a restarted node treats all addresses as new.
+        // A node without replicas does not, because the scan for flows to claim would slow down its first copy.
         Set<IpAddress> before = addresses.orElseGet(() -> replicas.size() > 0 ? Set.of() : current);
         addresses = Optional.of(current);
         if (!before.equals(current)) {

@@ -102,7 +102,8 @@ final class UnprovenReplyRows {
     }
 
     private static Row withRetries(String packet, Consumer<PacketScript> test) {
-        return Row.of("after a handshake with an unproven SYN-ACK, " + packet + " is no refusal", script -> {
+        String name = "after a handshake with an unproven SYN-ACK, " + packet + " does not count as a refusal";
+        return Row.of(name, script -> {
                     RetryRows.sendFirstSyn(script, Pooling.NONE.withRetries(1));
                     Connection connection = new Connection(script, false);
                     connection.sendUnproven(script.synAck(TARGET, CLIENT));
