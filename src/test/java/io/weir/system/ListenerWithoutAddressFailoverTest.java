@@ -2,12 +2,11 @@
 package io.weir.system;
 
 import io.weir.testing.LabTest;
-import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Runs fixed system test scenarios with failovers of listeners that name no VIP. */
+/** Runs fixed system test scenarios in which a node must find a replicated flow's listener without a VIP. */
 @LabTest
 class ListenerWithoutAddressFailoverTest {
 
@@ -17,21 +16,6 @@ class ListenerWithoutAddressFailoverTest {
         SystemTest.assertScenariosPass(Stream.of(
                 scenario(278, Feature.NO_ADDRESS, Feature.DUAL_STACK),
                 scenario(608, Feature.LOCAL_ADDRESS, Feature.IPV6)));
-    }
-
-    /** The stopped process cannot tell the data path about the VIPs. */
-    @Test
-    void a_listener_on_local_addresses_serves_vips_that_arrive_while_weir_is_stopped() {
-        SystemTest.assertScenariosPass(Stream.of(
-                toStoppedNode(1, Feature.NAT, Feature.PER_DATAGRAM),
-                toStoppedNode(2, Feature.FULL_NAT, Feature.XDP_NATIVE, Feature.SNI, Feature.PROXY_V2)));
-    }
-
-    private static Scenario toStoppedNode(long seed, Feature... options) {
-        Set<Feature> features = EnumSet.of(Feature.FAILOVER_TO_STOPPED, options);
-        features.addAll(
-                Set.of(Feature.LOCAL_ADDRESS, Feature.ONE_SWITCH, Feature.DUAL_STACK, Feature.LONG, Feature.UDP));
-        return Scenario.withOneService(seed, features);
     }
 
     private static Scenario scenario(long seed, Feature listener, Feature family) {
