@@ -84,6 +84,14 @@ public final class LoopbackCluster implements AutoCloseable {
         return start(node, name(node), KEYS, FAST_DETECTION);
     }
 
+    /**
+     * Starts a node with the default failure detector. Use it if a test sends a frame only once: on a busy machine,
+     * {@link #FAST_DETECTION} can declare a live node dead, and frames for a dead node are dropped.
+     */
+    Membership startWithDefaultDetection(int node) {
+        return start(node, name(node), KEYS, Detection.DEFAULT);
+    }
+
     public Membership start(int node, NodeId name, Keyring keyring, Detection detection) {
         return start(node, new Membership(name, Optional.empty(), settings(node, detection), keyring));
     }

@@ -191,7 +191,7 @@ class MembershipTest {
             Set<String> received = ConcurrentHashMap.newKeySet();
             for (int i = 1; i <= 3; i++) {
                 int node = i;
-                cluster.start(i).onFacts((_, frame) -> received.add(node + " " + frame[0]));
+                cluster.startWithDefaultDetection(i).onFacts((_, frame) -> received.add(node + " " + frame[0]));
             }
             Await.until("all nodes have joined", () -> cluster.hasConverged(1, 2, 3));
             cluster.redirect(2, 3);
@@ -329,7 +329,7 @@ class MembershipTest {
             Set<String> received = ConcurrentHashMap.newKeySet();
             for (int i = 1; i <= 3; i++) {
                 int node = i;
-                Membership membership = cluster.start(i);
+                Membership membership = cluster.startWithDefaultDetection(i);
                 scheduler.consume(
                         "gossip",
                         membership.subscribeToGossip(1024),

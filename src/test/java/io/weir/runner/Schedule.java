@@ -36,15 +36,15 @@ final class Schedule {
         if (SLOWEST.contains(type.getSimpleName())) {
             return SLOWEST.indexOf(type.getSimpleName());
         }
-        if (hasTag(type, "lab")) {
+        // Cluster tests have short gossip timeouts. They must end before the system test scenarios begin, because the
+        // nodes of those scenarios take most of the CPU time.
+        if (type.getName().startsWith("io.weir.cluster.")) {
             return SLOWEST.size();
         }
-        // Cluster tests mostly wait for gossip timers. Start them early, right after the lab tests, so that other tests
-        // can use the CPUs meanwhile.
-        return SLOWEST.size() + (type.getName().startsWith("io.weir.cluster.") ? 1 : 2);
+        return SLOWEST.size() + (hasTag(type, "lab") ? 1 : 2);
     }
 
-    /** Takes the first test class from the queue. The lab tests are at the front. */
+    /** Takes the first test class from the queue. The cluster tests and the lab tests are at the front. */
     synchronized Optional<Class<?>> takeFromFront() {
         return Optional.ofNullable(queue.pollFirst());
     }
