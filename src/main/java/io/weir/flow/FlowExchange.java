@@ -22,7 +22,7 @@ final class FlowExchange {
     /** The minimum pause between scans of the flow table, so that a peer's requests cannot keep this node busy. */
     private static final long SYNC_PAUSE_NANOS = 100_000_000L;
 
-    /** The flow table is scanned at least this often, to find flows whose open or close events were lost. */
+    /** All hash buckets are scanned at least this often, to find flows whose open or close events were lost. */
     private static final long VERIFY_NANOS = 600_000_000_000L;
 
     private static final long LOST_CHECK_NANOS = 10_000_000L;
@@ -48,6 +48,7 @@ final class FlowExchange {
     final VipMoves vipMoves;
     private Optional<TableSync> sync = Optional.empty();
     private long syncEndedAt;
+    private long fullScanEndedAt;
     private long lastLostCount;
     private long lostCheckedAt;
     private int nextStream;
@@ -68,6 +69,7 @@ final class FlowExchange {
         this.digestNanos = digestNanos;
         this.lastLostCount = own.lostEvents();
         this.syncEndedAt = now - SYNC_PAUSE_NANOS;
+        this.fullScanEndedAt = now;
         this.orphans = new OrphanedFlows(self, replicas, owners);
         for (NodeId owner : replicas.owners()) {
             owners.incoming(owner);
@@ -211,12 +213,15 @@ final class FlowExchange {
             List<OutgoingStream> peers = outgoing.values().stream()
                     .filter(peer -> !peer.requestedBuckets().isEmpty())
                     .toList();
-            if (!peers.isEmpty() || sync.isEmpty() && now - syncEndedAt >= VERIFY_NANOS) {
+            if (!peers.isEmpty() || sync.isEmpty() && now - fullScanEndedAt >= VERIFY_NANOS) {
                 stopSync();
                 sync = Optional.of(new TableSync(own, index, peers, now));
             }
         }
         if (sync.isPresent() && !sync.get().step(now)) {
+            if (sync.get().coversAllBuckets()) {
+                fullScanEndedAt = now;
+            }
             stopSync();
             syncEndedAt = now;
         }

@@ -70,7 +70,6 @@ final class OutgoingStream {
     /** The sequence number of the frame that ended the initial sync. */
     private int syncEnd;
 
-    private BitSet scannedBuckets = new BitSet();
     private BitSet requested = new BitSet();
     private long ackedOpens;
     private long lastHello;
@@ -166,11 +165,11 @@ final class OutgoingStream {
         };
     }
 
-    void beginScan(long now) {
-        scannedBuckets = requestedBuckets();
+    /** @param buckets the hash buckets to send, which must include {@link #requestedBuckets} */
+    void beginScan(BitSet buckets, long now) {
         requested = new BitSet();
         flush(now);
-        enqueue(new FlowFrame.Begin(head(now), scannedBuckets), now);
+        enqueue(new FlowFrame.Begin(head(now), buckets), now);
         // Check the state again, because enqueue() restarts the stream if the queue overflows.
         if (state != State.HELLO_SENT) {
             state = state == State.WAITING ? State.SYNCING : State.REPAIRING;
@@ -185,10 +184,9 @@ final class OutgoingStream {
         return queue.isEmpty() && inFlight.size() < WINDOW;
     }
 
-    void onScanned(FlowRecord[] flows, long[] fingerprints, long now) {
-        boolean wantsAll = state == State.SYNCING; // the initial sync covers every bucket
+    void onScanned(FlowRecord[] flows, long now) {
         for (int i = 0; i < flows.length && isSyncing(); i++) {
-            if (own.includes(flows[i]) && (wantsAll || scannedBuckets.get(FlowFingerprint.bucket(fingerprints[i])))) {
+            if (own.includes(flows[i])) {
                 add(true, flows[i], now);
             }
         }

@@ -91,8 +91,8 @@ final class OwnFlowIndex {
         Arrays.stream(byKind).forEach(flows -> flows.beginMark(maxFlows));
     }
 
-    /** Adds the flows that a scan has found, and returns their fingerprints in the same order. */
-    long[] putScanned(FlowRecord... batch) {
+    /** Adds the flows that a scan has found. */
+    void putScanned(FlowRecord... batch) {
         long[] fingerprints = FlowFingerprint.of(batch, secret);
         FlowFingerprintSet[] nonEmpty = nonEmptySets();
         for (int i = 0; i < fingerprints.length; i++) {
@@ -106,16 +106,15 @@ final class OwnFlowIndex {
                 nonEmpty = nonEmptySets();
             }
         }
-        return fingerprints;
     }
 
     private FlowFingerprintSet[] nonEmptySets() {
         return Arrays.stream(byKind).filter(flows -> flows.size() > 0).toArray(FlowFingerprintSet[]::new);
     }
 
-    /** Ends a table scan. Removes each flow that the scan did not find, because its close event must have been lost. */
-    void endScan() {
-        Arrays.stream(byKind).forEach(flows -> flows.sweep(ALL));
+    /** Ends a scan of these hash buckets. Removes the flows that it did not find, whose close events are lost or late. */
+    void endScan(BitSet buckets) {
+        Arrays.stream(byKind).forEach(flows -> flows.sweep(buckets));
     }
 
     boolean isEmpty() {

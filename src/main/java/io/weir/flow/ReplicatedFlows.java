@@ -29,6 +29,12 @@ final class ReplicatedFlows {
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
 
     /**
+     * How long a replica stays after the peer's scan has missed its flow. The scan can overtake the flow's close event.
+     * If that event reports a deletion, this node needs the replica to reset the connection ({@code bpf/deleted.h}).
+     */
+    private static final long LATE_CLOSE_NANOS = Duration.ofMillis(500).toNanos();
+
+    /**
      * Flows that did not fit into the replica table are requested from the peer again, once 1/16 of the table is free.
      * Requesting them whenever one slot is free would be too costly.
      */
@@ -61,6 +67,7 @@ final class ReplicatedFlows {
     private boolean hasUnreported;
 
     private long unreportedSince;
+    private long lateClosesUntil;
 
     /** Whether the peer has reported more flows than this node can track. If so, the flow checksums cannot match. */
     private boolean overfull;
@@ -149,6 +156,10 @@ final class ReplicatedFlows {
         if ((removed > 0 || hasOldReplicas || hasNewTable()) && !hasUnreported) {
             hasUnreported = true;
             unreportedSince = now;
+            lateClosesUntil = now;
+        }
+        if (removed > 0) {
+            lateClosesUntil = now + LATE_CLOSE_NANOS;
         }
         hasOldReplicas &= !isFullSync;
     }
@@ -212,7 +223,8 @@ final class ReplicatedFlows {
     void dropStale(boolean allSynced, long now) {
         // A flow that looks stale may have moved to another peer. Before dropping it, wait up to DROP_NANOS for all
         // peers to report their flows.
-        if (!hasUnreported || !allSynced && now - unreportedSince < DROP_NANOS) {
+        boolean shouldWait = !allSynced || now - lateClosesUntil < 0;
+        if (!hasUnreported || (shouldWait && now - unreportedSince < DROP_NANOS)) {
             return;
         }
         dropUnreported(hasNewTable());

@@ -43,7 +43,7 @@ class OwnFlowIndexTest {
         index.beginScan(4);
         index.putScanned(direct(1), direct(3));
         index.update(true, Flows.spliced(5, 77));
-        index.endScan();
+        index.endScan(OwnFlowIndex.ALL);
 
         assertView(FlowKind.NEWEST, 0, direct(1), direct(3), Flows.spliced(5, 77));
     }
