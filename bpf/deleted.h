@@ -17,7 +17,7 @@
  * Weir keeps the record of a deleted flow for as long as it keeps an idle TCP flow. So even a late packet causes the
  * RSTs. A node that starts with empty tables has no such record, and may forward the client's packets again.
  *
- * If the flow table fills up, the records of deleted flows are freed early.
+ * If the flow table fills up, the records of deleted flows are freed early (flow/retention.h).
  */
 #ifndef WEIR_DELETED_H
 #define WEIR_DELETED_H

@@ -2,10 +2,7 @@
 /*
  * Expires flows with a BPF timer, so that expiry continues while the daemon is not running. The timer scans the flow
  * table in memory order. Each run covers only a few buckets (a "slice"), because a whole scan would block a CPU for too
- * long.
- *
- * An idle flow can resume as long as its record exists. Records are kept for 2 h 4 min for TCP (RFC 5382), and 2 min
- * for UDP (RFC 4787). retention_of() has the exceptions.
+ * long. flow/retention.h decides how long a record is kept.
  *
  * With :on-idle :reset, the timer also aborts idle connections. An RST needs the current sequence numbers, which Weir
  * does not store. So the daemon sends a keepalive probe to both ends, and the data path takes the numbers from a reply
@@ -17,87 +14,13 @@
 #include "flow/failure.h"
 #include "flow/persistence.h"
 #include "flow/record.h"
+#include "flow/retention.h"
 
 #define SLICE 128 /* buckets per timer run; each bucket holds 30 flows */
 #define ROUND_NS 5000000000LL /* the duration of one scan of the table; a huge table takes longer */
 #define MIN_PAUSE_NS 2000000LL
 #define MAX_PAUSE_NS 50000000LL
 #define CLOCK_MONOTONIC 1
-
-#define LASTING_SECONDS 10
-
-/*
- * Whether a flow's client address may be forged. UDP has no handshake, and in direct server return Weir sees only half
- * of it. A TCP flow with DSR is trusted once it has lasted LASTING_SECONDS.
- */
-static __always_inline bool may_be_forged(const struct flow *flow, const struct settings *settings)
-{
-	return flow->protocol == IPPROTO_UDP ||
-	       (is_forgeable(flow) && elapsed(flow->created, flow->seen) < LASTING_SECONDS * settings->hz);
-}
-
-/*
- * Whether the table is so full that a timed-out flow must be freed now. Normally Weir keeps such a flow for a while, in
- * case its connection is still alive.
- *
- * The threshold is lower for flows that may be forged, so that a flood does not displace real connections.
- */
-static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
-					      const struct settings *settings)
-{
-	__s64 flows = expiry->flows, half = settings->high_watermark / 3 * 2;
-
-	return may_be_forged(flow, settings) ? flows >= half :
-					       flows - expiry->datagrams >= half || flows >= settings->high_watermark;
-}
-
-/*
- * Whether the flow table is at least three quarters full. UDP and DSR flows are not counted, because an attacker could
- * easily forge them to make the table look full.
- */
-static __always_inline bool is_above_high_watermark(const struct expiry *expiry, const struct settings *settings)
-{
-	return expiry->flows - expiry->datagrams >= settings->high_watermark;
-}
-
-/*
- * Returns the idle time after which a flow is freed. The time is generous unless the table is filling up, because a
- * connection that looks dead may be alive. For example, an RST can be forged.
- */
-static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, const struct settings *settings,
-					  const struct expiry *expiry)
-{
-	__u8 protocol = flow->protocol;
-	__u32 timeout = flow_timeout(flow_proxy(flow), state_of(word), protocol);
-	__u32 retention = protocol == IPPROTO_UDP ? settings->udp_retention : settings->tcp_retention;
-
-	if (is_open(flow, word) && resets_when_idle(flow, settings))
-		return ~0u; /* never expires; flow_examine() resets the idle connection instead */
-	if (flags_of(word) & FLOW_RESET)
-		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
-	/*
-	 * In direct server return (DSR), Weir sees only the client's FIN. The target may still be sending, so the flow
-	 * keeps its normal timeout. Use the short closing_timeout only if DSR and UDP flows fill a quarter of the
-	 * table.
-	 */
-	if (is_closed_unseen(flow, word))
-		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
-	return state_of(word) == FLOW_CLOSING || retention < timeout || is_under_pressure(expiry, flow, settings) ?
-		       timeout :
-		       retention;
-}
-
-/*
- * Returns how long a flow may go without packets before it is marked as idle. An idle flow stays in the table, and can
- * resume.
- */
-static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word, const struct settings *settings)
-{
-	__u32 timeout = flow_timeout(flow_proxy(flow), state_of(word), flow->protocol);
-	bool seems_closed = flags_of(word) & FLOW_RESET || is_closed_unseen(flow, word);
-
-	return seems_closed && settings->closing_timeout < timeout ? settings->closing_timeout : timeout;
-}
 
 /* Whether to report this timed-out flow as a failed handshake. */
 static __always_inline bool has_failed(const struct flow *flow)
@@ -195,8 +118,8 @@ __noinline int flow_examine(__u32 id)
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
 			half_open_expire(id, flow, word, seen);
 	} else if (state_of(word) == FLOW_REPLACED) {
-		if (!was_deleted(flow, word) || protocol != IPPROTO_TCP || is_under_pressure(expiry, flow, settings) ||
-		    idle > settings->tcp_retention)
+		if (!was_deleted(flow, word) || protocol != IPPROTO_TCP ||
+		    is_deleted_flow_expired(flow, idle, expiry, settings))
 			flow_expire(id, flow, word, expiry);
 	} else if (is_in(CONFIRMED, state_of(word))) {
 		active_for = active_timeout(flow, word, settings);

@@ -14,7 +14,7 @@
 enum confirm_result {
 	CONFIRM_DONE,
 	CONFIRM_AFTER_CLEANUP, /* the flow can be confirmed once an obsolete record has been removed */
-	CONFIRM_ALREADY,       /* another CPU has already confirmed the flow */
+	CONFIRM_ALREADY,       /* another CPU has already confirmed or deleted the flow */
 	CONFIRM_REPLY_TAKEN, /* replies would be ambiguous: another flow has the same client and target */
 	CONFIRM_TABLE_FULL,
 };
@@ -129,6 +129,12 @@ __noinline int check_conflict(struct flow_entry *entry, __u32 id, struct conflic
 		return 0;
 	word = flow_word(&bucket->flows[way]);
 	result = conflict_with(bucket, way, word, entry);
+	/*
+	 * The entry's own record looks obsolete if another CPU has just ended or deleted the flow. Keep that record,
+	 * because a deleted flow needs it to reset the connection.
+	 */
+	if (result == CONFIRM_AFTER_CLEANUP && state_of(word) == FLOW_REPLACED && id == (__u32)entry->id)
+		result = CONFIRM_ALREADY;
 	conflicts->unevictable += !is_evictable(bucket, way);
 	if (result > conflicts->result) {
 		conflicts->result = result;

@@ -241,6 +241,23 @@ class DeletedFlowsTest extends PacketNamespaceTest {
         });
     }
 
+    /** A busy node is often half full, because it keeps the records of deleted flows until then. */
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void a_half_full_table_keeps_a_deleted_flow_while_its_probes_may_be_answered(Family family) {
+        run(family, script -> {
+            script.handshake();
+            script.handshake(OTHER_CLIENT, VIP, TARGET);
+            script.configure(setup -> setup.withHighWatermark(3));
+            delete(script);
+
+            ExpiryTimer.scanAfter(script, 15);
+            assertThat(script.path().tables().flowCount()).isEqualTo(2);
+            ExpiryTimer.scanAfter(script, 6);
+            assertThat(script.path().tables().flowCount()).isEqualTo(1);
+        });
+    }
+
     private static void delete(PacketScript script) {
         script.path().tables().end(script.key(CLIENT, VIP, TCP));
         script.path().invalidateCounters();
