@@ -13,10 +13,10 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * The timer for retrying an ownership conflict with the peer. A node gives up a flow only after 2 s without
-     * traffic, so the first retry waits slightly longer than that.
+     * The timer for retrying an ownership conflict with the peer. A node gives up a flow only if the peer's timestamp
+     * is 2 s newer, and a busy flow's timestamp can be over a second old. The first retry waits longer than that sum.
      */
-    private final Backoff conflicts = new Backoff(Duration.ofMillis(2_500));
+    private final Backoff conflicts = new Backoff(Duration.ofMillis(3_500));
 
     /** The hash buckets with flows that both nodes claim to own. */
     private BitSet localConflicts = new BitSet();

@@ -317,14 +317,13 @@ final class ReplicatedFlows {
 
     private void close(List<FlowRecord> closed, long now) {
         List<FlowRecord> removed = new ArrayList<>();
+        List<FlowRecord> ownFlows = new ArrayList<>();
         Map<NodeId, List<FlowRecord>> handovers = new TreeMap<>();
         for (FlowRecord flow : closed) {
             flows.remove(flows.of(flow));
             if (owners.isOwn(flow)) {
                 removed.add(flow);
-                if (!flow.closeFlags().isDeleted()) {
-                    owners.resend(owner, flow, now);
-                }
+                ownFlows.add(flow);
             } else if (!reassign(flow, handovers)) {
                 removed.add(flow);
             }
@@ -332,6 +331,8 @@ final class ReplicatedFlows {
         if (!removed.isEmpty()) {
             replicas.remove(owner, removed);
         }
+        // Resend only now: the removal ends the flows that the peer has deleted, unless they were idle only there.
+        ownFlows.forEach(flow -> owners.resend(owner, flow, now));
         handOver(handovers);
     }
 

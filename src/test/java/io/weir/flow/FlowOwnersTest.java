@@ -11,6 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which node owns a flow when its packets move to another node, and when nodes leave and return. */
 class FlowOwnersTest {
@@ -113,6 +115,35 @@ class FlowOwnersTest {
         nodes.run(Duration.ofMillis(10));
         assertThat(node1.tables.replicas).isEmpty();
         assertThat(node3.tables.replicas).isEmpty();
+    }
+
+    /** The old owner must give the flow up before its idle timeout, or it would reset the connection after a failback. */
+    @ParameterizedTest
+    @ValueSource(ints = {10, 300, 400, 480})
+    void a_busy_flow_has_one_owner_within_four_seconds_of_a_failover(int packetIntervalMs) {
+        nodes.openAndReplicate(node1, 1);
+        node1.receivePacket(0);
+        for (int packet = 0; packet < 4_000 / packetIntervalMs; packet++) {
+            node2.receivePacket(0);
+            nodes.run(Duration.ofMillis(packetIntervalMs));
+        }
+
+        assertThat(node1.tables.own).isEmpty();
+        assertThat(node2.tables.own).hasSize(1);
+    }
+
+    @Test
+    void a_flow_is_replicated_again_at_once_if_only_its_other_owner_has_timed_it_out() {
+        nodes.openAndReplicate(node1, 1);
+        node1.receivePacket(0);
+        node2.receivePacket(0);
+        nodes.run(Duration.ofMillis(10));
+
+        node1.tables.closeFlags.put(LockstepCluster.key(0), new CloseFlags(CloseFlags.DELETED));
+        node1.close(0);
+        nodes.run(Duration.ofMillis(10));
+
+        assertThat(node1.tables.replicas).containsOnlyKeys(LockstepCluster.key(0));
     }
 
     @Test
