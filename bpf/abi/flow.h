@@ -49,8 +49,8 @@ enum flow_flag {
 	FLOW_DELETED = 8,	    /* Weir has ended the flow, for example at an operator's request */
 	FLOW_CLOSED_BY_TARGET = 16, /* the target has finished closing: it sent an RST, or its FIN and final ACK */
 	/*
-	 * This node has taken the flow over from a peer, and has not seen a packet of it yet. The flow is exempt from
-	 * :on-idle :reset, because the peer may still be forwarding its traffic.
+	 * This node has seen no packet since it took the flow over from a peer, or since a peer reported a later packet.
+	 * The flow is exempt from :on-idle :reset, because the peer may still be forwarding its traffic.
 	 *
 	 * User space also reads this flag in EVENT_OPENED, to tell a takeover from a new connection.
 	 */

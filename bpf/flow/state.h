@@ -346,8 +346,8 @@ __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 }
 
 /*
- * Whether Weir resets this flow when it is idle. A flow just taken over from a peer (FLOW_PROMOTED) is exempt until its
- * first packet arrives here. It can look idle while its packets still go through the peer.
+ * Whether Weir resets this flow when it is idle. A flow whose packets may go through a peer (FLOW_PROMOTED) only looks
+ * idle, so it is exempt until its next packet arrives here.
  */
 static __always_inline bool resets_when_idle(const struct flow *flow, const struct settings *settings)
 {

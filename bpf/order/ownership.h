@@ -101,6 +101,22 @@ __noinline int end_closed_flow_of_other_vip(struct flow_order *order, struct flo
 	return 0;
 }
 
+/* User space adds this margin to a peer's idle time if both nodes have the flow (ReplicatedFlows.MARGIN). */
+#define OWNERSHIP_MARGIN_SECONDS 2
+
+/*
+ * Leaves :on-idle :reset to the peer if the peer has seen a later packet. Our flow's idle time is meaningless then, and
+ * after a quick failback we would reset a busy connection. The tolerance keeps two nodes from both waiting for the other.
+ */
+static __always_inline void defer_idle_reset(const struct flow_order *order, __u32 id, const struct flow *flow,
+					     const struct flow_entry *entry, const struct settings *settings)
+{
+	const __u32 idle = elapsed(flow->seen, jiffies()), tolerance = settings->hz / 4;
+
+	if (order->idle + tolerance < idle + OWNERSHIP_MARGIN_SECONDS * settings->hz && resets_when_idle(flow, settings))
+		flow_change(id, flow_word(&entry->flow), ON_FLAGS, FLOW_PROMOTED);
+}
+
 /*
  * Picks the owner when both this node and a peer have the same flow. Normally, the node that saw the latest packet
  * wins. Timestamps are coarse, so this node also wins if it saw a packet in the last two seconds.
@@ -135,6 +151,7 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 	} else if (idle < order->idle || idle < 2 * settings->hz || peer_missed_close(order, flow, entry, settings)) {
 		if (entry->flow.flags && is_peer_current(order, flow, entry->flow.seen, settings))
 			merge_close_flags(id, flow, entry);
+		defer_idle_reset(order, id, flow, entry, settings);
 		return ORDER_KEPT;
 	}
 	if (!give_up)

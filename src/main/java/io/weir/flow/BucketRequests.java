@@ -83,6 +83,10 @@ final class BucketRequests {
         localConflicts.set(ownBucket);
     }
 
+    boolean hasConflicts() {
+        return !conflicts.buckets.isEmpty();
+    }
+
     boolean lacksFlows() {
         return !outdated.isEmpty() || !refused.buckets.isEmpty();
     }

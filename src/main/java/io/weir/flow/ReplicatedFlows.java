@@ -22,7 +22,8 @@ final class ReplicatedFlows {
 
     /**
      * If this node and a peer both claim a flow, the node that saw a packet last becomes the owner. Timestamps are
-     * imprecise, so the peer wins only if its packet is newer by this margin.
+     * imprecise, so the peer wins only if its packet is newer by this margin. {@code bpf/order/ownership.h} has a
+     * copy of the value.
      */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
@@ -192,6 +193,10 @@ final class ReplicatedFlows {
 
     boolean lacksFlows() {
         return requests.lacksFlows() || flows.hasFlagged();
+    }
+
+    boolean hasConflicts() {
+        return requests.hasConflicts();
     }
 
     /** Resends the flows that both this node and the peer claim to own, so that the peer sees the conflict. */

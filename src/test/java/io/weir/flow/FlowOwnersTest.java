@@ -146,6 +146,23 @@ class FlowOwnersTest {
         assertThat(node1.tables.replicas).containsOnlyKeys(LockstepCluster.key(0));
     }
 
+    /** A node leaves the idle reset of a shared flow to the other owner, until a packet such as a probe's answer arrives. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void idle_flows_are_probed_after_the_death_of_a_peer_only_if_the_peer_shared_a_flow(boolean isShared) {
+        nodes.openAndReplicate(node1, 1);
+        node1.receivePacket(0);
+        if (isShared) {
+            node2.receivePacket(0);
+        }
+        nodes.run(Duration.ofMillis(10));
+        int before = node1.tables.probeRequests;
+
+        nodes.kill(node2);
+
+        assertThat(node1.tables.probeRequests - before).isEqualTo(isShared ? 1 : 0);
+    }
+
     @Test
     void a_flow_has_two_owners_while_its_packets_reach_two_nodes() {
         node1.open(1);

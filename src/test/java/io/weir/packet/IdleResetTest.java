@@ -222,6 +222,42 @@ class IdleResetTest extends PacketNamespaceTest {
         });
     }
 
+    /** The VIP may return at any time, and the connection's next packet would then get an RST. */
+    @Test
+    void an_old_master_does_not_time_out_a_connection_whose_latest_packet_went_through_a_peer() {
+        run(Family.V4, script -> {
+            takeOver(script);
+            script.advanceTime(0.3);
+            reportFromSecondOwner(script, Duration.ZERO);
+            ExpiryTimer.scanAfter(script, RESET_AFTER_SECONDS);
+            assertThat(isReset(script, CLIENT, VIP)).isFalse();
+
+            script.path()
+                    .process(
+                            Hook.XDP, Side.CLIENTS, script.tcp(CLIENT, VIP, ACK).frame(), 0);
+            ExpiryTimer.scanAfter(script, RESET_AFTER_SECONDS);
+            assertThat(isReset(script, CLIENT, VIP)).isTrue();
+        });
+    }
+
+    @Test
+    void the_owner_that_saw_the_latest_packet_resets_an_idle_connection() {
+        run(Family.V4, script -> {
+            takeOver(script);
+            reportFromSecondOwner(script, Duration.ofSeconds(10));
+            ExpiryTimer.scanAfter(script, RESET_AFTER_SECONDS);
+            assertThat(isReset(script, CLIENT, VIP)).isTrue();
+        });
+    }
+
+    private static void reportFromSecondOwner(PacketScript script, Duration idle) {
+        Duration ownershipMargin = Duration.ofSeconds(2); // added by ReplicatedFlows
+        FlowRecord flow =
+                PeerFlows.withIdle(PeerFlows.flow(script.family(), CLIENT, VIP, TARGET, TCP), idle.plus(ownershipMargin));
+        assertThat(script.path().replicas().put(PeerFlows.PEER, List.of(flow)).kept())
+                .hasSize(1);
+    }
+
     private static void takeOver(PacketScript script) {
         script.setPooling(resetOnIdle(TIMEOUT_SECONDS));
         script.addReplica(TCP);
