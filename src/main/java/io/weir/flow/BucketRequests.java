@@ -10,20 +10,21 @@ final class BucketRequests {
     private final BitSet outdated = new BitSet();
 
     /** The retry timer for flows that did not fit into the replica table. A retry also waits for free space. */
-    private final Backoff refused = new Backoff(Duration.ofSeconds(10));
+    private final Backoff refused = new Backoff(Duration.ofSeconds(10), Duration.ofSeconds(20));
 
     /**
      * The timer for retrying an ownership conflict with the peer. A node gives up a flow only if the peer's timestamp
      * is 2 s newer, and a busy flow's timestamp can be over a second old. The first retry waits longer than that sum.
+     * All flows share the timer, so a flow's first retry can come too early. So the second retry waits no longer.
      */
-    private final Backoff conflicts = new Backoff(Duration.ofMillis(3_500));
+    private final Backoff conflicts = new Backoff(Duration.ofMillis(3_500), Duration.ofMillis(3_500));
 
     /** The hash buckets with flows that both nodes claim to own. */
     private BitSet localConflicts = new BitSet();
 
     /**
-     * Exponential backoff for asking a peer to resend hash buckets of flows. The delay doubles each time the same
-     * buckets are requested again. Requesting a different bucket resets the delay.
+     * Exponential backoff for asking a peer to resend hash buckets of flows. After the second request, the delay
+     * doubles each time the same buckets are requested again. Requesting a different bucket resets the delay.
      */
     private static final class Backoff {
 
@@ -31,12 +32,14 @@ final class BucketRequests {
 
         private final BitSet buckets = new BitSet();
         private final long minDelay;
+        private final long secondDelay;
         private BitSet last = new BitSet();
         private long delayNanos;
         private long dueAt;
 
-        Backoff(Duration minDelay) {
+        Backoff(Duration minDelay, Duration secondDelay) {
             this.minDelay = minDelay.toNanos();
+            this.secondDelay = secondDelay.toNanos();
             this.delayNanos = this.minDelay;
         }
 
@@ -56,7 +59,7 @@ final class BucketRequests {
                 buckets.andNot(sent);
                 BitSet fresh = (BitSet) resent.clone();
                 fresh.andNot(last);
-                delayNanos = fresh.isEmpty() ? Math.min(delayNanos * 2, MAX_DELAY_NANOS) : minDelay * 2;
+                delayNanos = fresh.isEmpty() ? Math.min(delayNanos * 2, MAX_DELAY_NANOS) : secondDelay;
                 last = resent;
             }
         }
