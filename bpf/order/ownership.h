@@ -113,7 +113,8 @@ static __always_inline void defer_idle_reset(const struct flow_order *order, __u
 {
 	const __u32 idle = elapsed(flow->seen, jiffies()), tolerance = settings->hz / 4;
 
-	if (order->idle + tolerance < idle + OWNERSHIP_MARGIN_SECONDS * settings->hz && resets_when_idle(flow, settings))
+	if (order->idle + tolerance < idle + OWNERSHIP_MARGIN_SECONDS * settings->hz &&
+	    resets_when_idle(flow, settings))
 		flow_change(id, flow_word(&entry->flow), ON_FLAGS, FLOW_PROMOTED);
 }
 

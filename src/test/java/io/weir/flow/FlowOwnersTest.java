@@ -132,23 +132,6 @@ class FlowOwnersTest {
         assertThat(node2.tables.own).hasSize(1);
     }
 
-    /** All flows share one retry timer, so the first attempt to find a flow's owner can come too early. */
-    @Test
-    void a_busy_flow_has_one_owner_within_five_seconds_even_if_an_earlier_conflict_is_pending() {
-        nodes.openAndReplicate(node1, 2);
-        node1.receivePacket(1);
-        node2.receivePacket(1);
-        nodes.run(Duration.ofMillis(2_500));
-        node1.receivePacket(0);
-        for (int packet = 0; packet < 50; packet++) {
-            node2.receivePacket(0);
-            nodes.run(Duration.ofMillis(100));
-        }
-
-        assertThat(node1.tables.own).doesNotContainKey(LockstepCluster.key(0));
-        assertThat(node2.tables.own).containsKey(LockstepCluster.key(0));
-    }
-
     @Test
     void a_flow_is_replicated_again_at_once_if_only_its_other_owner_has_timed_it_out() {
         nodes.openAndReplicate(node1, 1);

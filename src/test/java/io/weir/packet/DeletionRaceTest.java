@@ -99,7 +99,8 @@ class DeletionRaceTest extends PacketNamespaceTest {
         clientPorts().forEach(port -> {
             byte[] request = ack(family, Role.CLIENT, port, Role.VIP, Role.VIP.port());
             byte[] answer = path.process(Hook.XDP, Side.CLIENTS, request, 0).frame();
-            assertThat(Dissector.describe(answer)).contains("tcp %d > %d flags %d".formatted(Role.VIP.port(), port, RST));
+            assertThat(Dissector.describe(answer))
+                    .contains("tcp %d > %d flags %d".formatted(Role.VIP.port(), port, RST));
         });
     }
 
@@ -110,12 +111,14 @@ class DeletionRaceTest extends PacketNamespaceTest {
     private static FlowRecord flow(Family family, int port) {
         Role target = Role.TARGET;
         return PeerFlows.withAge(
-                PeerFlows.flow(family, Role.CLIENT, port, Role.VIP, target.address(family), target.port(), Transport.TCP),
+                PeerFlows.flow(
+                        family, Role.CLIENT, port, Role.VIP, target.address(family), target.port(), Transport.TCP),
                 Duration.ZERO);
     }
 
     private static byte[] ack(Family family, Role from, int fromPort, Role to, int toPort) {
-        return Packet.between(family, from, to, new Transport.Tcp(fromPort, toPort, ACK, 1, 1, new byte[0], new byte[0]))
+        return Packet.between(
+                        family, from, to, new Transport.Tcp(fromPort, toPort, ACK, 1, 1, new byte[0], new byte[0]))
                 .frame();
     }
 }

@@ -252,8 +252,8 @@ class IdleResetTest extends PacketNamespaceTest {
 
     private static void reportFromSecondOwner(PacketScript script, Duration idle) {
         Duration ownershipMargin = Duration.ofSeconds(2); // added by ReplicatedFlows
-        FlowRecord flow =
-                PeerFlows.withIdle(PeerFlows.flow(script.family(), CLIENT, VIP, TARGET, TCP), idle.plus(ownershipMargin));
+        FlowRecord flow = PeerFlows.withIdle(
+                PeerFlows.flow(script.family(), CLIENT, VIP, TARGET, TCP), idle.plus(ownershipMargin));
         assertThat(script.path().replicas().put(PeerFlows.PEER, List.of(flow)).kept())
                 .hasSize(1);
     }
