@@ -75,8 +75,8 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 }
 
 /*
- * Whether to free the record of a deleted TCP flow. These records can fill half of the table, so some pressure is normal.
- * It must not take the record from a reset that is still in progress (deleted.h), unless the table is nearly full.
+ * Whether to free the record of a deleted TCP flow. These records alone can fill half of the table. A reset that is
+ * still in progress (deleted.h) therefore keeps its record, unless the table is nearly full or the flow may be forged.
  */
 static __always_inline bool is_deleted_flow_expired(const struct flow *flow, __u32 idle, const struct expiry *expiry,
 						    const struct settings *settings)

@@ -15,7 +15,7 @@ final class BucketRequests {
     /**
      * The timer for retrying an ownership conflict with the peer. A node gives up a flow only if the peer's timestamp
      * is 2 s newer, and a busy flow's timestamp can be over a second old. The first retry waits longer than that sum.
-     * All flows share the timer, so a flow's first retry can come too early. So the second retry waits no longer.
+     * The second retry has the same delay, because all flows share the timer and a first retry can come too early.
      */
     private final Backoff conflicts = new Backoff(Duration.ofMillis(3_500), Duration.ofMillis(3_500));
 
