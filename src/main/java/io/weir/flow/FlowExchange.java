@@ -97,10 +97,6 @@ final class FlowExchange {
     }
 
     void onPeerDead(NodeId peer, Collection<NodeId> survivors, long now) {
-        if (owners.incoming(peer).flows().hasConflicts()) {
-            // This node may have left the idle reset of shared flows to the peer. A probe's answer restarts the timer.
-            own.probeIdle(Duration.ZERO);
-        }
         onLinkDown(peer);
         orphans.onDead(peer, survivors, now);
     }

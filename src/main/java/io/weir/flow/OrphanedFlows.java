@@ -1,6 +1,7 @@
 package io.weir.flow;
 
 import io.weir.model.NodeId;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.List;
@@ -57,6 +58,10 @@ final class OrphanedFlows {
     }
 
     private void divide(NodeId owner, Collection<NodeId> survivors, long now) {
+        if (owners.incoming(owner).flows().hasConflicts()) {
+            // This node may have left the idle reset of shared flows to the peer. A probe's answer restarts the timer.
+            owners.own().probeIdle(Duration.ZERO);
+        }
         owners.incoming(owner).onPeerDead();
         absentPeers.put(owner, new AbsentPeer(true, MAX_TRIES, now + ABSENCE_NANOS));
         claim(owner, survivors);

@@ -164,6 +164,20 @@ class FlowOwnersTest {
     }
 
     @Test
+    void idle_flows_are_probed_when_a_stopped_peer_that_shared_a_flow_does_not_return() {
+        nodes.openAndReplicate(node1, 1);
+        node1.receivePacket(0);
+        node2.receivePacket(0);
+        nodes.run(Duration.ofMillis(10));
+        int before = node1.tables.probeRequests;
+
+        nodes.leave(node2);
+        nodes.run(Replication.LEAVE_GRACE.plusSeconds(1));
+
+        assertThat(node1.tables.probeRequests - before).isOne();
+    }
+
+    @Test
     void a_flow_has_two_owners_while_its_packets_reach_two_nodes() {
         node1.open(1);
         nodes.run(Duration.ofSeconds(1));
