@@ -8,6 +8,9 @@
  * it asks user space to send an empty segment to the client and to the target. An endpoint that has closed its socket
  * answers with an RST, which closes the flow.
  *
+ * A socket in TIME-WAIT answers a probe with an ACK, just as an open one does. Both ends can be in TIME-WAIT, after a
+ * simultaneous close or if the client has reused its port. So a second series of probes follows once TIME-WAIT is over.
+ *
  * Connections that began after the failover are not probed. They cannot have closed unseen, and a probe can harm them:
  * a server that uses SYN cookies has no socket for a connection while its accept queue is full. The probe provokes an
  * ACK from the client, which the server takes for a wrong cookie, and answers with an RST.
@@ -25,6 +28,12 @@
 #define PROBE_TRIES 3
 
 /*
+ * The idle time before the second series of probes. Linux ends TIME-WAIT 60 s after a socket's last segment, and its
+ * timer can be several seconds late. An earlier probe would restart that timer.
+ */
+#define PROBE_AGAIN_SECONDS 70
+
+/*
  * How long replies, such as the answers to probes, are still attributed to a deleted flow. Later replies may belong to a
  * new connection from the same port.
  */
@@ -34,7 +43,7 @@
 static __always_inline void probe_inherited(struct flow *flow)
 {
 	if (flow->protocol == IPPROTO_TCP)
-		flow->probes = PROBE_INHERITED | PROBE_TRIES;
+		flow->probes = PROBE_INHERITED | PROBE_AGAIN | PROBE_TRIES;
 }
 
 /*
@@ -72,6 +81,13 @@ static __always_inline void probe_note_reply(struct flow *flow, const struct set
 {
 	if (elapsed(flow->seen, jiffies()) >= settings->hz)
 		probe_cancel(flow);
+}
+
+/* Starts the second series of probes if it is due. */
+static __always_inline void probe_again_if_due(struct flow *flow, const struct settings *settings)
+{
+	if (flow->probes & PROBE_AGAIN && elapsed(flow->seen, jiffies()) >= PROBE_AGAIN_SECONDS * settings->hz)
+		flow->probes = PROBE_INHERITED | PROBE_TRIES;
 }
 
 /*

@@ -280,7 +280,7 @@ class IdleResetTest extends PacketNamespaceTest {
         script.fromClient(data).replied(Reason.ENDED, SnatConnection.reset(data));
     }
 
-    private static Pooling resetOnIdle(int timeoutSeconds) {
+    static Pooling resetOnIdle(int timeoutSeconds) {
         return Pooling.NONE.withOptions(new ProxyOptions(timeoutSeconds, 0, 0, 0, 0, 0, true));
     }
 

@@ -110,15 +110,16 @@ final class Client implements Runnable {
         exchange();
         switch (connection.plan.kind()) {
             case CLIENT_RESETS -> socket.setSoLinger(true, 0);
-            case SERVER_CLOSES -> {
-                socket.getOutputStream().write(Server.CLOSE);
-                expectEof();
-            }
+            case SERVER_CLOSES -> letServerClose();
             case SERVER_RESETS -> awaitReset();
             case HALF_CLOSED -> download();
             case LONG, IDLE -> {
                 keepOpen();
-                shutDown();
+                if (connection.serverClosesFirst) {
+                    letServerClose();
+                } else {
+                    shutDown();
+                }
             }
             default -> shutDown();
         }
@@ -162,6 +163,11 @@ final class Client implements Runnable {
 
     private void shutDown() throws IOException {
         socket.shutdownOutput();
+        expectEof();
+    }
+
+    private void letServerClose() throws IOException {
+        socket.getOutputStream().write(Server.CLOSE);
         expectEof();
     }
 

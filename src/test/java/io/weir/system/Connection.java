@@ -154,6 +154,9 @@ final class Connection {
     /** Tells a long-lived connection to do a last exchange and close. */
     volatile boolean finishRequested;
 
+    /** Makes the server close first when a LONG or IDLE connection finishes. */
+    volatile boolean serverClosesFirst;
+
     volatile boolean aborted;
     final List<Socket> sockets = new CopyOnWriteArrayList<>();
 
@@ -166,6 +169,11 @@ final class Connection {
         this.plan = plan;
         this.id = id;
         this.startedAt = startedAt;
+    }
+
+    /** Returns the client's address and port as Weir lists them. */
+    String clientEndpoint() {
+        return plan.sourceAddress().withPort(plan.family(), port);
     }
 
     boolean belongsTo(Service service, int serverIndex) {

@@ -13,7 +13,7 @@ import java.util.Optional;
 final class ConnectionCountCheck {
 
     /** How long to wait for the connection counts to match. They are slow to settle after a failover. */
-    private static final Duration SETTLE_TIMEOUT = Duration.ofSeconds(25);
+    static final Duration SETTLE_TIMEOUT = Duration.ofSeconds(25);
 
     private ConnectionCountCheck() {}
 

@@ -269,9 +269,8 @@ final class ScenarioRunner {
 
     /** Describes the flows that each node lists for the connection's client address and port. */
     private String flowsOnNodes(Connection connection) {
-        String client = connection.plan.sourceAddress().withPort(connection.plan.family(), connection.port);
         return site.nodes.stream()
-                .map(node -> "; " + node + " " + listedFlows(node, client))
+                .map(node -> "; " + node + " " + listedFlows(node, connection.clientEndpoint()))
                 .collect(Collectors.joining());
     }
 

@@ -46,6 +46,7 @@ record UnreplicatedFailover(Site site, Traffic traffic) {
     }
 
     void run() {
+        UnseenCloses unseenCloses = new UnseenCloses(site, traffic);
         List<Traffic.PreparedConnection> clients = site.scenario.services().stream()
                 .filter(UnreplicatedFailover::appliesTo)
                 .flatMap(service ->
@@ -65,6 +66,7 @@ record UnreplicatedFailover(Site site, Traffic traffic) {
                         .filter(connection -> !connection.wasServed())
                         .map(Connection::toString)
                         .findFirst());
+        unseenCloses.closeAndReconnect();
         // Let the connections age, because the checker tolerates the loss of very new connections.
         ScenarioRunner.letTrafficRun();
         unprotectedPeriod.end();
@@ -75,6 +77,7 @@ record UnreplicatedFailover(Site site, Traffic traffic) {
         } else {
             withUnreachableServers(powerOff);
         }
+        unseenCloses.awaitUncounted();
     }
 
     /** Blocks RSTs to the servers' own addresses, as if the clients and their NAT router were on the Internet. */
