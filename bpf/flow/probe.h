@@ -83,11 +83,22 @@ static __always_inline void probe_note_reply(struct flow *flow, const struct set
 		probe_cancel(flow);
 }
 
-/* Starts the second series of probes if it is due. */
+/*
+ * Starts the second series of probes if it is due. The idle time must have been short after the first series. An older
+ * timestamp means that no probe has been answered yet, and says nothing about the end of TIME-WAIT.
+ */
 static __always_inline void probe_again_if_due(struct flow *flow, const struct settings *settings)
 {
-	if (flow->probes & PROBE_AGAIN && elapsed(flow->seen, jiffies()) >= PROBE_AGAIN_SECONDS * settings->hz)
+	const __u8 probes = flow->probes;
+
+	if (!(probes & PROBE_AGAIN) || probes & PROBES_LEFT)
+		return;
+	if (elapsed(flow->seen, jiffies()) < PROBE_AGAIN_SECONDS * settings->hz) {
+		if (!(probes & PROBE_AGAIN_ARMED))
+			flow->probes |= PROBE_AGAIN_ARMED;
+	} else if (probes & PROBE_AGAIN_ARMED) {
 		flow->probes = PROBE_INHERITED | PROBE_TRIES;
+	}
 }
 
 /*

@@ -99,14 +99,31 @@ class KeepaliveProbesTest extends ReplicatingNodeTest {
     void an_idle_flow_gets_one_more_series_of_probes_after_time_wait() {
         runReplicating(Family.V4, script -> {
             takeOverAndAnswerProbes(script);
-            script.advanceTime(57);
+            script.advanceTime(55);
             assertThat(probesAfterIdle(script)).isZero();
-            script.advanceTime(5);
+            script.advanceTime(7);
             assertThat(probesAfterIdle(script)).isEqualTo(3);
 
             script.sendReply(script.tcp(TARGET, CLIENT, ACK));
             script.advanceTime(100);
             assertThat(probesAfterIdle(script)).isZero();
+        });
+    }
+
+    /** The connection may have closed on a peer moments ago, however long it has been idle on this node. */
+    @Test
+    void the_second_series_of_probes_waits_for_time_wait_even_after_a_long_idle_time() {
+        runReplicating(Family.V4, script -> {
+            script.handshake();
+            script.advanceTime(100);
+            requestProbes(script, 0);
+            assertThat(probesAfterIdle(script)).isEqualTo(3);
+            script.sendReply(script.tcp(TARGET, CLIENT, ACK));
+            assertThat(probesAfterIdle(script)).isZero();
+
+            script.advanceTime(70);
+
+            assertThat(probesAfterIdle(script)).isEqualTo(3);
         });
     }
 
