@@ -173,7 +173,7 @@ __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 		probe_inherited(flow);
 	/* With :on-idle :reset, a closed flow ends by itself, and the answers to probes would postpone a reset. */
 	if (!resets_when_idle(flow, settings))
-		probe_again_if_due(flow, settings);
+		start_second_series_if_due(flow, settings);
 	return may_send && probe_if_due(id, flow, settings);
 }
 
@@ -191,7 +191,7 @@ __noinline int bucket_probe(__u32 index, bool mark)
 		const struct flow *flow = &bucket->flows[way];
 
 		if (bucket->tag[way] > TAG_V6_ADDRESSES && flow->state != FLOW_SHADOWED &&
-		    (mark || flow->probes & (PROBES_LEFT | PROBE_AGAIN)))
+		    (mark || flow->probes & (PROBES_LEFT | PROBE_SECOND_SERIES)))
 			sent |= flow_probe(flow_id(index, way), mark, !sent);
 	}
 	return 0;

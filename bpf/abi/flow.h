@@ -234,10 +234,10 @@ _Static_assert(__builtin_offsetof(struct flow, family) == __builtin_offsetof(str
 #define ANSWERED_CLOSING 128   /* the client has sent a FIN, or either end an RST */
 
 /* Bits of flow.probes. */
-#define PROBES_LEFT 3	    /* a mask for the number of keepalive probes that may still be sent */
-#define PROBE_AGAIN_ARMED 32 /* the wait for the second series has begun */
-#define PROBE_AGAIN 64	    /* a second series of probes will follow, after a long idle time */
-#define PROBE_INHERITED 128 /* the flow was taken over from a peer, or picked up mid-stream in a cluster */
+#define PROBES_LEFT 3	       /* a mask for the number of keepalive probes that may still be sent */
+#define PROBE_SECOND_ARMED 32  /* the wait for the second series has begun */
+#define PROBE_SECOND_SERIES 64 /* a second series of probes will follow, after a long idle time */
+#define PROBE_INHERITED 128    /* the flow was taken over from a peer, or picked up mid-stream in a cluster */
 
 /* The full addresses of a flow that has an IPv6 address. They are stored in the cache line after the flow's record. */
 struct flow_addresses {

@@ -31,7 +31,7 @@
  * The idle time before the second series of probes. Linux ends TIME-WAIT 60 s after a socket's last segment, and its
  * timer can be several seconds late. An earlier probe would restart that timer.
  */
-#define PROBE_AGAIN_SECONDS 70
+#define SECOND_SERIES_IDLE_SECONDS 70
 
 /*
  * How long replies, such as the answers to probes, are still attributed to a deleted flow. Later replies may belong to a
@@ -43,7 +43,7 @@
 static __always_inline void probe_inherited(struct flow *flow)
 {
 	if (flow->protocol == IPPROTO_TCP)
-		flow->probes = PROBE_INHERITED | PROBE_AGAIN | PROBE_TRIES;
+		flow->probes = PROBE_INHERITED | PROBE_SECOND_SERIES | PROBE_TRIES;
 }
 
 /*
@@ -52,7 +52,7 @@ static __always_inline void probe_inherited(struct flow *flow)
  * The other end may have closed before the takeover, unseen by this node. The probes reveal whether the connection is
  * now fully closed.
  */
-static __always_inline void probe_again_if_inherited(struct flow *flow)
+static __always_inline void restart_probes_if_inherited(struct flow *flow)
 {
 	if (flow->probes & PROBE_INHERITED)
 		probe_inherited(flow);
@@ -87,16 +87,16 @@ static __always_inline void probe_note_reply(struct flow *flow, const struct set
  * Starts the second series of probes if it is due. The idle time must have been short after the first series. An older
  * timestamp means that no probe has been answered yet, and says nothing about the end of TIME-WAIT.
  */
-static __always_inline void probe_again_if_due(struct flow *flow, const struct settings *settings)
+static __always_inline void start_second_series_if_due(struct flow *flow, const struct settings *settings)
 {
 	const __u8 probes = flow->probes;
 
-	if (!(probes & PROBE_AGAIN) || probes & PROBES_LEFT)
+	if (!(probes & PROBE_SECOND_SERIES) || probes & PROBES_LEFT)
 		return;
-	if (elapsed(flow->seen, jiffies()) < PROBE_AGAIN_SECONDS * settings->hz) {
-		if (!(probes & PROBE_AGAIN_ARMED))
-			flow->probes |= PROBE_AGAIN_ARMED;
-	} else if (probes & PROBE_AGAIN_ARMED) {
+	if (elapsed(flow->seen, jiffies()) < SECOND_SERIES_IDLE_SECONDS * settings->hz) {
+		if (!(probes & PROBE_SECOND_ARMED))
+			flow->probes |= PROBE_SECOND_ARMED;
+	} else if (probes & PROBE_SECOND_ARMED) {
 		flow->probes = PROBE_INHERITED | PROBE_TRIES;
 	}
 }

@@ -296,7 +296,7 @@ __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event eve
 		account_change(id, flow, before, after, open_delta,
 			       event != ON_ADOPT_ENDED && event != ON_MOVED_TO_PEER);
 	if (flow && states >> 24 & (BOTH_FINS | FLOW_RESET) && is_in(CONFIRMED, after)) {
-		probe_again_if_inherited(flow);
+		restart_probes_if_inherited(flow);
 		report_close_flags(id);
 	}
 	return before;
