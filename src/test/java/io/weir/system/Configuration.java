@@ -31,10 +31,8 @@ import io.weir.system.Address.Family;
 import io.weir.system.Service.Route;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -54,12 +52,6 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
 
     /** The index of the server that {@link Version#SERVER_REMOVED} removes. */
     static final int REMOVED_SERVER = 1;
-
-    /**
-     * Some source routes match clients by host name. That name resolves to this unused address, so those routes affect
-     * no traffic.
-     */
-    private static final Address NAMED_SOURCE = new Address(19, 99);
 
     /** The variants of the configuration. A test switches between them with a reload or a revision. */
     enum Version {
@@ -252,7 +244,7 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
                 sources.add(service.visibleAddress(Address.ROUTED_CLIENT).network(family));
             }
             if (hasNamedSource) {
-                sources.add(hostName(NAMED_SOURCE, family));
+                sources.add(DnsNames.hostName(DnsNames.NAMED_SOURCE, family));
             }
         }
         return sources.isEmpty()
@@ -306,11 +298,11 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
                         ? ":file \"%s\"".formatted(TargetFiles.fileName(service, proxy, route))
                         : service.has(TARGETS_FROM_SRV)
                                 ? ":srv \"%s\" :dns-refresh-seconds 5 :optional true"
-                                        .formatted(srvName(service, proxy, server, family))
+                                        .formatted(DnsNames.srvName(service, proxy, server, family))
                                 : service.has(HOST_NAMES)
                                         ? ":host \"%s\" :dns-refresh-seconds 5%s"
                                                 .formatted(
-                                                        hostName(address, family),
+                                                        DnsNames.hostName(address, family),
                                                         scenario.releasedKeysOnly() ? "" : " :optional true")
                                         : ":ip \"%s\"".formatted(address.text(family)));
         if (service.targetsHavePort() && !isInFile && !service.has(TARGETS_FROM_SRV)) {
@@ -347,7 +339,7 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
             return "file:" + TargetFiles.fileName(service, service.name(), Route.DEFAULT);
         }
         if (service.has(TARGETS_FROM_SRV)) {
-            return "srv:" + srvName(service, service.name(), server, family);
+            return "srv:" + DnsNames.srvName(service, service.name(), server, family);
         }
         return hostAndPort(service, service.name(), server, family);
     }
@@ -355,45 +347,8 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
     static String hostAndPort(Service service, String proxy, int server, Family family) {
         String id = service.targetId(proxy, server, family);
         return service.has(HOST_NAMES)
-                ? hostName(service.server(server), family) + id.substring(id.lastIndexOf(':'))
+                ? DnsNames.hostName(service.server(server), family) + id.substring(id.lastIndexOf(':'))
                 : id;
-    }
-
-    private static String srvName(Service service, String proxy, int server, Family family) {
-        return "_%s._tcp.%s".formatted(proxy, hostName(service.server(server), family));
-    }
-
-    /** Returns the dnsmasq options that define the scenario's SRV records, if there are any. */
-    List<String> dnsRecords() {
-        Set<String> records = new LinkedHashSet<>();
-        for (Service service : scenario.services()) {
-            for (String proxy : service.has(TARGETS_FROM_SRV) ? service.proxies() : List.<String>of()) {
-                int port = service.targetPort(service.ports(proxy).getFirst());
-                Service.SERVERS.forEach(server -> service.targetFamilies().forEach(family -> {
-                    String host = hostName(service.server(server), family);
-                    records.add("--host-record=%s,%s"
-                            .formatted(host, service.server(server).text(family)));
-                    records.add("--srv-host=%s,%s,%d".formatted(srvName(service, proxy, server, family), host, port));
-                }));
-            }
-        }
-        return List.copyOf(records);
-    }
-
-    /** Returns the content of the nodes' /etc/hosts. */
-    String hostsFile() {
-        return Stream.concat(
-                        scenario.services().stream()
-                                .flatMap(service -> Service.SERVERS.stream().map(service::server)),
-                        Stream.of(NAMED_SOURCE).filter(_ -> hasNamedSource))
-                .distinct()
-                .flatMap(address -> Stream.of(Family.values())
-                        .map(family -> address.text(family) + " " + hostName(address, family) + "\n"))
-                .collect(Collectors.joining());
-    }
-
-    private static String hostName(Address address, Family family) {
-        return "host%d-ipv%s.test".formatted(address.host(), family == Family.V4 ? 4 : 6);
     }
 
     private static String ednVector(Stream<String> texts) {

@@ -108,7 +108,7 @@ final class Node {
         lab.write(
                 this + "-weir.edn",
                 configuration.nodeText(index, pinPath(), file("bird.ctl"), file("hook"), maxConnections));
-        dnsRecords = configuration.dnsRecords();
+        dnsRecords = DnsNames.srvRecords(configuration.scenario());
         // Send DNS queries to localhost, so that unknown names fail quickly.
         lab.write(this + "-resolv.conf", "nameserver 127.0.0.1\n");
         writeHosts(configuration);
@@ -124,7 +124,7 @@ final class Node {
     }
 
     void writeHosts(Configuration configuration) {
-        String text = Run.command("cat", "/etc/hosts") + "\n" + configuration.hostsFile();
+        String text = Run.command("cat", "/etc/hosts") + "\n" + DnsNames.hostsFile(configuration);
         // Skip the write if the text is unchanged. Writing truncates the file, so a concurrent name lookup could fail.
         if (!text.equals(hostsText)) {
             lab.write(this + "-hosts", text);
