@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
  * The result of one scenario run.
  *
  * @param reusedPorts how many of the served connections came from the port of an earlier connection
+ * @param closedInTimeWait how many connections {@link UnseenCloses} left with both ends in TIME-WAIT
  * @param details debugging output for a failed run: node logs, status reports and a list of all connections
  */
 record Outcome(
@@ -22,6 +23,7 @@ record Outcome(
         double seconds,
         long connections,
         long reusedPorts,
+        long closedInTimeWait,
         List<Violation> violations,
         List<String> events,
         List<String> details) {
@@ -35,6 +37,7 @@ record Outcome(
                 history.connections()
                         .filter(connection -> connection.port != connection.id && connection.wasServed())
                         .count(),
+                UnseenCloses.countInTimeWait(history),
                 violations,
                 history.events(),
                 violations.isEmpty() ? List.of() : details(site));

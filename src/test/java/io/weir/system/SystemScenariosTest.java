@@ -114,6 +114,7 @@ class SystemScenariosTest {
                 0,
                 0,
                 0,
+                0,
                 scenario.events().contains(Feature.ROLLBACK)
                         ? List.of(Invariant.DENIED_ARE_NOT_SERVED.violated("p2: served"))
                         : List.of(),
@@ -182,6 +183,6 @@ class SystemScenariosTest {
                 .filter(service -> service.has(Feature.BACKUP) && service.has(Feature.POWER_OFF))
                 .map(service -> Invariant.CONNECTIONS_SURVIVE.violated(service.name() + ": lost"))
                 .toList();
-        return new Outcome(scenario, 0, 0, 0, violations, List.of(), List.of());
+        return new Outcome(scenario, 0, 0, 0, 0, violations, List.of(), List.of());
     }
 }

@@ -28,7 +28,8 @@ final class UnseenCloses {
     /** The 70 s until Weir probes again ({@code bpf/flow/probe.h}), plus the time that any count may take to settle. */
     private static final Duration LAST_PROBE_TIMEOUT = ConnectionCountCheck.SETTLE_TIMEOUT.plusSeconds(70);
 
-    private static final int CONNECTIONS_PER_CLIENT = 2;
+    /** Enough connections that some client reaches another server, even if other traffic advances the round robin. */
+    private static final int CONNECTIONS_PER_CLIENT = 5;
 
     private final Site site;
     private final Traffic traffic;
@@ -93,6 +94,18 @@ final class UnseenCloses {
                     return describeFirst(closed, connection -> openClients.contains(connection.clientEndpoint()))
                             .map(connection -> connection + "; its port is still listed as open");
                 }));
+    }
+
+    /**
+     * Counts the connections that had both ends in TIME-WAIT. A reconnection to the same server does not count, because
+     * it ends that server's TIME-WAIT.
+     */
+    static long countInTimeWait(History history) {
+        return history.connections()
+                .filter(old -> old.serverClosesFirst)
+                .filter(old -> history.connections()
+                        .anyMatch(next -> next.port == old.port && next.wasServed() && next.server != old.server))
+                .count();
     }
 
     private static Set<String> openClients(Node node) {
