@@ -18,9 +18,15 @@ final class ConnectionCountCheck {
     private ConnectionCountCheck() {}
 
     static void awaitMatch(Site site) {
-        COUNTS_MATCH.await(SETTLE_TIMEOUT, () -> {
+        awaitMatch(site, Duration.ZERO);
+    }
+
+    /** Like {@link #awaitMatch(Site)}, but the nodes take over a dead peer's flows only after this delay. */
+    static void awaitMatch(Site site, Duration takeoverDelay) {
+        COUNTS_MATCH.await(SETTLE_TIMEOUT.plus(takeoverDelay), () -> {
             abortLost(site.history);
             List<JsonNode> rows = site.nodes.stream()
+                    .filter(Node::isPowered)
                     .flatMap(node -> node.get("traffic").path("targets").valueStream())
                     .toList();
             return site.history

@@ -150,7 +150,12 @@ enum Feature {
     FAILOVER_TO_STOPPED(Kind.NEWER_EVENT),
 
     /** Rate limits that the traffic stays below. New connections then take other branches of the data path. */
-    RATE_LIMITS(Kind.NEWER_SITE);
+    RATE_LIMITS(Kind.NEWER_SITE),
+
+    /** See {@link RestartDuringOutage}. */
+    RESTART_DURING_OUTAGE(Kind.NEWER_EVENT),
+    /** The active node goes into standby, and its process stays stopped until the idle connections have been reset. */
+    STOP_IN_STANDBY(Kind.NEWER_EVENT);
 
     /**
      * The categories of features. Five of them apply to a single service: MODE, FAMILY, OPTION, NEWER_OPTION and

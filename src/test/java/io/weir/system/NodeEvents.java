@@ -35,13 +35,25 @@ record NodeEvents(Site site, History history) {
     }
 
     void powerOff(Consumer<Node> start) {
+        powerOff(this::awaitDeadPeer, start);
+    }
+
+    /** Powers the active node off, runs an action once the VIPs have moved, and then boots and starts the node. */
+    void powerOff(Runnable duringOutage, Consumer<Node> start) {
         Node node = site.steering.activeNode();
-        reboot(node, true, start);
+        reboot(node, true, duringOutage, start);
         join(node);
     }
 
+    private void awaitDeadPeer() {
+        site.awaitDeadPeer(site.steering.activeNode());
+    }
+
     void standby(boolean withReboot) {
-        standby(withReboot ? node -> reboot(node, false, Node::startAndAwait) : _ -> ScenarioRunner.letTrafficRun());
+        standby(
+                withReboot
+                        ? node -> reboot(node, false, this::awaitDeadPeer, Node::startAndAwait)
+                        : _ -> ScenarioRunner.letTrafficRun());
     }
 
     /** Puts the active node into standby, runs the action once the VIPs have left that node, and ends the standby. */
@@ -84,12 +96,26 @@ record NodeEvents(Site site, History history) {
         site.awaitSync();
     }
 
+    /** Puts the active node into standby and stops its process. The peers must reset its idle connections. */
+    void stopInStandby(Traffic traffic) {
+        standby(node -> {
+            history.log("stop " + node);
+            node.stop();
+            traffic.stop();
+            CloseCheck.awaitAllIdleResets(site);
+            traffic.start();
+            history.log("start " + node);
+            node.startAndAwait();
+            site.awaitSync();
+        });
+    }
+
     private void join(Node node) {
         history.during(Rule.MOVING, _ -> site.steering.usesAllNodes(), () -> site.steering.join(node));
     }
 
-    /** Powers a node off, and boots it once a peer has noticed. Servers and clients on the node die with it. */
-    private void reboot(Node node, boolean isActive, Consumer<Node> start) {
+    /** Powers a node off, and boots it again. Servers and clients on the node die with it. */
+    private void reboot(Node node, boolean isActive, Runnable duringOutage, Consumer<Node> start) {
         List<Service> hostedServices = site.scenario.services().stream()
                 .filter(service -> service.isOnNode(node.index))
                 .toList();
@@ -116,7 +142,7 @@ record NodeEvents(Site site, History history) {
         history.log("the VIPs are on the other nodes");
         hostedServices.forEach(service -> new PoolWaiter(site).awaitUnhealthy(service, node.index));
         refusalPeriod.end();
-        site.awaitDeadPeer(site.steering.activeNode());
+        duringOutage.run();
 
         history.log("boot " + node);
         node.powerOn();

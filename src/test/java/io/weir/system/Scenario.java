@@ -65,11 +65,13 @@ record Scenario(
         if (services.stream().anyMatch(UnreplicatedFailover::appliesTo)) {
             scenario = scenario.withEvents(List.of(Feature.UNREPLICATED_FAILOVER), random);
         }
-        if (scenario.has(Feature.BGP)) {
-            return scenario;
+        if (!scenario.has(Feature.BGP)) {
+            scenario = scenario.withOptionalEvent(Feature.QUICK_FAILBACK);
+            if (!scenario.has(Feature.ADDRESS_HOOK)) {
+                scenario = scenario.withOptionalEvent(Feature.FAILOVER_TO_STOPPED);
+            }
         }
-        scenario = scenario.withOptionalEvent(Feature.QUICK_FAILBACK);
-        return scenario.has(Feature.ADDRESS_HOOK) ? scenario : scenario.withOptionalEvent(Feature.FAILOVER_TO_STOPPED);
+        return scenario.withOptionalEvent(Feature.RESTART_DURING_OUTAGE).withOptionalEvent(Feature.STOP_IN_STANDBY);
     }
 
     /**

@@ -2,7 +2,6 @@
 package io.weir.system;
 
 import static io.weir.system.Violation.Invariant.BOTH_ENDS_SEE_CLOSE;
-import static io.weir.system.Violation.Invariant.IDLE_CONNECTIONS_ARE_RESET;
 import static io.weir.system.Violation.Invariant.NEW_CONNECTIONS_SUCCEED;
 import static io.weir.system.Violation.Invariant.NO_FALSE_OUTAGE;
 
@@ -19,9 +18,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Runs one scenario. The run stops at the first step that violates an invariant. */
@@ -29,13 +25,6 @@ final class ScenarioRunner {
 
     private static final Duration PAUSE_BETWEEN_EVENTS = Duration.ofMillis(2500);
     private static final Duration CONNECTION_TIMEOUT = Duration.ofSeconds(30);
-
-    /** The maximum delay between the end of a connection's idle timeout and the RST that Weir then sends. */
-    private static final int RESET_DELAY_SEC = 6;
-
-    /** How long to wait for Weir to reset an idle connection, including a safety margin. */
-    private static final Duration IDLE_RESET_TIMEOUT =
-            Duration.ofSeconds(Configuration.IDLE_TIMEOUT_SEC + RESET_DELAY_SEC + 5);
 
     private static final int BURST_CONNECTIONS = 24;
 
@@ -204,6 +193,8 @@ final class ScenarioRunner {
             case UNREPLICATED_FAILOVER -> new UnreplicatedFailover(site, traffic).run();
             case QUICK_FAILBACK -> new QuickFailback(site, traffic).run();
             case FAILOVER_TO_STOPPED -> nodeEvents.failOverToStoppedNode();
+            case RESTART_DURING_OUTAGE -> new RestartDuringOutage(site, traffic).run();
+            case STOP_IN_STANDBY -> nodeEvents.stopInStandby(traffic);
             case SERVER_DIES, SERVER_STOPS_LISTENING -> serverEvents.fail(event == Feature.SERVER_DIES);
             case FORCE_UNHEALTHY -> serverEvents.forceUnhealthy();
             case DELETE_CONNECTIONS -> serverEvents.deleteConnections();
@@ -213,22 +204,14 @@ final class ScenarioRunner {
     }
 
     private void runFinalChecks() {
-        history.log("stop opening connections");
-        traffic.stop();
-        history.connections()
-                .filter(connection -> connection.plan.kind() == Kind.UDP)
-                .forEach(connection -> connection.finishRequested = true);
-        awaitClosed(
-                IDLE_CONNECTIONS_ARE_RESET,
-                IDLE_RESET_TIMEOUT,
-                connection -> connection.isDueForIdleReset(history.now() - RESET_DELAY_SEC)
-                        && !history.mayBeLost(connection));
+        traffic.stopAndEndUdpFlows();
+        CloseCheck.awaitOverdueIdleResets(site);
         ConnectionCountCheck.awaitMatch(site);
         awaitNoPendingConnection();
         site.scenario.services().forEach(new ExplainCheck(site, traffic)::check);
         history.log("close all connections");
         history.connections().forEach(connection -> connection.finishRequested = true);
-        awaitClosed(BOTH_ENDS_SEE_CLOSE, CONNECTION_TIMEOUT, _ -> true);
+        CloseCheck.await(site, BOTH_ENDS_SEE_CLOSE, CONNECTION_TIMEOUT, _ -> true);
         ConnectionCountCheck.awaitMatch(site);
         awaitNoOutage();
     }
@@ -242,49 +225,6 @@ final class ScenarioRunner {
                                 connection.isOpenAtClient() && !connection.wasServed() && !connection.plan.isDenied())
                         .map(connection -> connection + "; it still waits for a server")
                         .findFirst());
-    }
-
-    private void awaitClosed(Violation.Invariant invariant, Duration timeout, Predicate<Connection> mustClose) {
-        Supplier<Optional<Connection>> firstOpen = () -> history.connections()
-                .filter(connection -> connection.isOpen() && mustClose.test(connection))
-                .findFirst();
-        try {
-            invariant.await(
-                    timeout,
-                    () -> firstOpen
-                            .get()
-                            .map(connection -> connection + "; it is still open at the " + openEnds(connection)));
-        } catch (Violation violation) {
-            throw invariant.violated(violation.getMessage()
-                    + firstOpen.get().map(this::flowsOnNodes).orElse(""));
-        }
-    }
-
-    private static String openEnds(Connection connection) {
-        if (connection.isOpenAtClient() && connection.isOpenAtServer()) {
-            return "client and the server";
-        }
-        return connection.isOpenAtClient() ? "client" : "server";
-    }
-
-    /** Describes the flows that each node lists for the connection's client address and port. */
-    private String flowsOnNodes(Connection connection) {
-        return site.nodes.stream()
-                .map(node -> "; " + node + " " + listedFlows(node, connection.clientEndpoint()))
-                .collect(Collectors.joining());
-    }
-
-    private static String listedFlows(Node node, String client) {
-        try {
-            return "lists "
-                    + node.get("connections")
-                            .path("connections")
-                            .valueStream()
-                            .filter(flow -> flow.path("client").asText().equals(client))
-                            .toList();
-        } catch (RuntimeException e) { // must not hide the violation that is being reported
-            return "does not answer: " + e;
-        }
     }
 
     private void awaitNoOutage() {

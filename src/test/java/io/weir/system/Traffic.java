@@ -71,6 +71,16 @@ final class Traffic implements AutoCloseable {
         generator.join();
     }
 
+    /** Stops opening new connections, and ends the UDP flows. Weir's connection counts can then settle. */
+    void stopAndEndUdpFlows() {
+        site.history.log("stop opening connections");
+        stop();
+        site.history
+                .connections()
+                .filter(connection -> connection.plan.kind() == Kind.UDP)
+                .forEach(connection -> connection.finishRequested = true);
+    }
+
     /** Records which of the two {@link Address#LISTED_CLIENTS} the access lists should now block. */
     synchronized void expectBlocked(Address client) {
         blockedClient = Optional.of(client);
