@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Powers the active node off, and restarts a survivor's process while that node is still off. The idle timeouts and the
+ * Powers the active node off, and restarts a survivor's process while that node is still off. The idle resets and the
  * connection counts are checked before the node returns, because its return makes the survivors probe all connections.
  */
 record RestartDuringOutage(Site site, Traffic traffic) {
@@ -21,7 +21,7 @@ record RestartDuringOutage(Site site, Traffic traffic) {
 
     private void restartAndCheck() {
         Node survivor = site.steering.activeNode();
-        // Otherwise the survivor restarts before it has taken over the dead node's flows.
+        // The seed decides whether the survivor has taken over the dead node's flows before its restart.
         if (site.scenario.chooseVariant(Feature.RESTART_DURING_OUTAGE, 2) == 0) {
             site.awaitDeadPeer(survivor);
         }
